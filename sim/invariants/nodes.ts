@@ -186,15 +186,29 @@ const disruptivePackages = /^(corosync|lxcfs|pve-cluster|openvswitch-switch|ifup
 export const networkDisruptingPackages = /^(openvswitch-switch|ifupdown2|frr)$/;
 const kernelPackagePattern = /^proxmox-kernel-.*-signed$/;
 
+/** Returns true if the run that is at work at this fact is the timer's, has said that it skips the node's reboot, and keeps to that. */
+function isRebootSkipped(node: string, index: number, { journal }: RunHistory): boolean {
+  const run =
+    splitIntoRuns(journal)
+      .filter(([first]) => first !== undefined && first.at <= index)
+      .at(-1) ?? [];
+  return (
+    run.some(({ event }) => event.type === 'run.began' && event.trigger === 'timer') &&
+    run.some(({ at, event }) => at <= index && event.type === 'warned' && event.limit?.skips === 'reboot' && event.subject === node) &&
+    !run.some(({ event }) => event.type === 'step.started' && event.step === `pve/${node}/reboot`)
+  );
+}
+
 export function checkEvacuatedBeforeUpgrade(history: RunHistory): string | undefined {
   const { facts, journal, world, config } = history;
   if (world.nodes.length === 1 || config.drain === 'when-rebooting') return undefined;
   const isDisruptive = (name: string, node: string, index: number): boolean =>
     disruptivePackages.test(name) ||
     (name === 'pve-ha-manager' && config.drain === 'always') ||
-    // A new kernel leads to a reboot, unless reboots are disabled or another kernel is pinned.
+    // A new kernel leads to a reboot, unless reboots are disabled or skipped, or another kernel is pinned.
     (kernelPackagePattern.test(name) &&
       readNodeSettings(node, history, facts[index]?.atMs).reboot !== 'never' &&
+      !isRebootSkipped(node, index, history) &&
       isUnpinned(world.findNode(node)));
   const occupied = new Map<string, readonly number[]>();
   // Guests that are shut down for the reboot keep running until then, unless `drain` is `always`.

@@ -23,12 +23,15 @@ import { World } from '../world/world.ts';
 import { getRehearsalStages } from './selected-stages.ts';
 import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
 import { applyReservations } from '../../src/engine/lifecycle/other-runs.ts';
+import type { NodeLimit } from '../../src/model/run/node-limit.ts';
 
 export interface DiscoveryWithPlan {
   readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
   readonly record: PlanningRecord;
+  /** What the timer would leave out. The findings and the plan are those of the rest. */
+  readonly timerLimits?: readonly NodeLimit[];
 }
 
 /** Returns what `proxroll plan` would find on a simulated cluster. `startMs` is the simulated time in milliseconds since the epoch. */

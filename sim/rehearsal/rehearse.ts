@@ -39,6 +39,8 @@ import { applyRunSchedule, findSchedule } from '../../src/config/schedules.ts';
 import { rejectWithheldVersions } from './cluster-copy/withheld-versions.ts';
 import { addEndedWorkloadsToWorld } from './cluster-copy/ended-workloads.ts';
 import { addBackupJobsToWorld } from './cluster-copy/backup-jobs.ts';
+import { withLimitsAsSettings } from '../../src/config/node-settings.ts';
+import { describeNodeLimit } from '../../src/model/run/node-limit.ts';
 
 /** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
@@ -69,7 +71,8 @@ export interface RehearsalRequest {
 
 /** Builds a copy of the real cluster, plans it too, and compares the two. */
 export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
-  const written: Config = { ...originalConfig, alertmanager: 'none', prometheus: 'none' };
+  const { timerLimits = [] } = real;
+  const written: Config = { ...withLimitsAsSettings(originalConfig, timerLimits), alertmanager: 'none', prometheus: 'none' };
   const { schedule, targets } = real.plan;
   const config = applyRunSchedule(written, schedule);
   const copy = buildClusterCopy(real.cluster);
@@ -102,6 +105,9 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
   };
   const simulated = await planSimulatedCluster({ ...scenario, startMs: copy.startMs }, config);
   const missing = [
+    ...timerLimits.map(
+      (limit) => `${describeNodeLimit(limit)}; "${limit.skips === 'reboot' ? 'reboot: never' : 'patch: false'}" stands for that here`,
+    ),
     ...copy.missing,
     ...(originalConfig.alertmanager === 'none' ? [] : ['Alertmanager: no silence is created, and no alert is waited for']),
     ...(originalConfig.prometheus === 'none' ? [] : ['Prometheus: it is not asked whether it reaches an exporter']),

@@ -45,6 +45,7 @@ import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import type { ConfigFileText, ConfigSuggestion } from './suggestion/suggest-config.ts';
 import type { RebootReadiness } from '../stages/pve/checks/reboot-readiness.ts';
+import type { NodeLimit } from '../model/run/node-limit.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> {
@@ -160,6 +161,8 @@ export interface CliActions {
     readonly trigger?: RunTrigger;
     /** Plans only the approved versions if that trigger keeps to an approval. */
     readonly asApproved?: boolean;
+    /** Leaves out the work that is blocked, as the timer does. */
+    readonly skipsBlockedWork?: boolean;
     /** The time until that start. */
     readonly aheadMs?: number;
     readonly onRefresh?: (machines: number) => void;
@@ -407,6 +410,8 @@ export interface PlanResult {
   readonly cluster: ClusterState;
   readonly findings: readonly Finding[];
   readonly plan: Plan;
+  /** What the timer would leave out. */
+  readonly timerLimits?: readonly NodeLimit[];
   /** The package lists that were refreshed for this plan. */
   readonly refreshed?: readonly CompletedListRefresh[];
 }

@@ -11,6 +11,8 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import type { CliActions } from './interfaces.ts';
 import { Exit } from './exit-codes.ts';
 import { CommandRefusedError } from './errors.ts';
+import { describeNodeLimit, type NodeLimit } from '../model/run/node-limit.ts';
+import { wrapText } from '../report/terminal/text-layout.ts';
 
 /**
  * Formats the notice that is shown while package lists are refreshed. The refresh can be slow, and the command would otherwise seem to
@@ -59,4 +61,9 @@ export async function buildPlanChangedError(
       : `${reviewHint}: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
     Exit.blocked,
   );
+}
+
+export function formatTimerLimits(limits: readonly NodeLimit[], width: number): string {
+  const lines = [...limits.map((limit) => `While this lasts, ${describeNodeLimit(limit)}.`), 'It does the rest of the plan.'];
+  return lines.flatMap((line) => wrapText(line, width)).join('\n');
 }

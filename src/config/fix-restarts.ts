@@ -1,6 +1,7 @@
 /** Reads the setting `restart_for_fixes`, which says who is restarted only because a security fix is not in use. */
 import { isNodeNeverRebooted, isRebootOnlyConfig } from './node-settings.ts';
 import type { Config } from './sections/top-level.ts';
+import { findNodeLimit } from '../model/run/node-limit.ts';
 
 /** A run with `--reboot-only` is a request for the restarts that wait. Other machines count as guests. */
 export function restartsGuestsForFixes(config: Config): boolean {
@@ -9,5 +10,7 @@ export function restartsGuestsForFixes(config: Config): boolean {
 
 /** A rollback disrupts no more than going back requires. */
 export function rebootsNodeForFixes(config: Config, node: string): boolean {
-  return config.restart_for_fixes === 'all' && config.rollback === undefined && !isNodeNeverRebooted(config, node);
+  // A reboot that the timer has to skip is still due.
+  const isWanted = !isNodeNeverRebooted(config, node) || findNodeLimit(config, node) !== undefined;
+  return config.restart_for_fixes === 'all' && config.rollback === undefined && isWanted;
 }

@@ -6,6 +6,7 @@ import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
 import { formatConfigKeyWithLocation } from './source.ts';
 import { getSharedSettingKey } from './schedules.ts';
+import type { NodeLimit } from '../model/run/node-limit.ts';
 
 export interface NodeSettings extends Pick<Config, 'reboot' | 'upgrade' | 'reboot_by' | 'ssh_port'> {
   readonly patch: boolean;
@@ -55,6 +56,20 @@ export function withNodeSettings(config: Config, nodes: readonly string[], chang
   const entries = nodes.map((node): [string, NodeEntry] => [node, omitUndefined({ ...getNodeEntry(config, node), ...changes })]);
   const all = Object.entries({ ...config.nodes, ...Object.fromEntries(entries) });
   return { ...config, nodes: Object.fromEntries(all.filter(([, entry]) => Object.keys(entry).length > 0)) };
+}
+
+/** Adds limits to those that apply already. A single skipped node is not excluded, because the run must still stop if that node fails. */
+export function withNodeLimits(config: Config, limits: readonly NodeLimit[]): Config {
+  const asSettings = limits.filter(({ skips }) => skips !== 'node');
+  return { ...withLimitsAsSettings(config, asSettings), nodeLimits: [...(config.nodeLimits ?? []), ...limits] };
+}
+
+/** Returns the configuration with which an administrator would leave out the same work. */
+export function withLimitsAsSettings(config: Config, limits: readonly NodeLimit[]): Config {
+  return limits.reduce(
+    (limited, { nodes, skips }) => withNodeSettings(limited, nodes, skips === 'reboot' ? { reboot: 'never' } : { patch: false }),
+    config,
+  );
 }
 
 /** Returns a copy in which nothing is installed, and every node reboots once unless it has its own `reboot: never`. */

@@ -17,9 +17,11 @@ import { measureAge } from '../model/time/age.ts';
 import type { Timekeeper } from './journal/timekeeper.ts';
 import { readTimeline } from './journal/timeline.ts';
 import { withShutdownFallbacks } from '../gates/shutdown-fallback.ts';
+import { limitRuntime } from './planning/node-limits.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */
 export interface RunContext extends ControlRequestReader {
+  /** Its configuration includes the limits that the run has journaled so far. */
   readonly runtime: Runtime;
   readonly hosts: HostRegistry;
   /** Tracks background work on hosts, so that a polling loop wakes up as soon as that work ends. */
@@ -78,7 +80,9 @@ export function createRunContext(
   let prefetched: { readonly beganMs: number; readonly discovery: Promise<ClusterState> } | undefined;
   hosts.updateNodes(initialState);
   return {
-    runtime,
+    get runtime() {
+      return limitRuntime(runtime, journal.state.nodeLimits);
+    },
     hosts,
     watches: new Map(),
     perRun: {},

@@ -32,6 +32,7 @@ import {
 } from '../config/node-settings.ts';
 import type { Obstacle } from '../model/run/obstacle.ts';
 import type { GuestFacts } from '../model/guests/guest.ts';
+import type { NodeLimit } from '../model/run/node-limit.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -151,6 +152,7 @@ export function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
         { ...context, runtime: { ...context.runtime, config: withAllExcluded(context.runtime.config, context.getClusterState()) } },
         wasPaused,
       ),
+    decideLimits: () => [],
     listRefreshes: () => [],
     plan: (cluster, config, only) => ({ ...nodes.plan(cluster, withAllExcluded(config, cluster), only), skippedMachines: [] }),
   };
@@ -276,6 +278,13 @@ export interface NodePatchStage {
    */
   discover(runtime: Runtime, previous?: ClusterState): Promise<ClusterState>;
   check(cluster: ClusterState, config: Config, selection: PreflightCheckScope): readonly Finding[];
+  /** Decides what a run of the timer leaves out so that nothing blocks it. The list is empty if that is not possible. */
+  decideLimits(
+    cluster: ClusterState,
+    config: Config,
+    selection: PreflightCheckScope,
+    refreshFailures?: readonly Finding[],
+  ): readonly NodeLimit[];
   /** Finds another node whose state forbids this step. */
   findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, context: RunContext): Promise<Obstacle | undefined>;
   /** Finds out what a rollback would take back, without changing anything. A finding says why it is not possible. */

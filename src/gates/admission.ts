@@ -22,7 +22,7 @@ import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.t
 import type { RollbackRequest } from '../model/run/rollback.ts';
 import { formatCommandWithScope } from '../model/plan/targets.ts';
 import { listUnapprovedWork, type ApprovalSettings } from './approval-coverage.ts';
-import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
+import { isPartialPlan } from '../model/plan/left-by-approval.ts';
 
 /**
  * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
@@ -255,6 +255,6 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
           headline: `the cluster has changed since plan ${approval.digest} was approved`,
           evidence: describeUnapprovedWork(plan, approval, config),
         }),
-    advice: `review the plan: proxroll ${formatCommandWithScope('plan', plan)}; then: proxroll approve ${isLimitedByApproval(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
+    advice: `review the plan: proxroll ${formatCommandWithScope('plan', plan)}; then: proxroll approve ${isPartialPlan(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
   };
 }

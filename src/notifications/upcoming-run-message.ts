@@ -16,7 +16,7 @@ import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
 import { formatScheduleOption } from '../model/run/run-schedule.ts';
 import { formatReasonSuffix } from '../report/run-report/audit-lines.ts';
 import { groupSimilarFindings } from '../report/plan/findings.ts';
-import { isLimitedByApproval, listUpdatesLeftByApproval } from '../model/plan/left-by-approval.ts';
+import { isLimitedByApproval, isPartialPlan, listUpdatesLeftByApproval } from '../model/plan/left-by-approval.ts';
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
@@ -55,10 +55,13 @@ export function buildUpcomingRunNotification(
   const blocker = findings.find(isBlockingFinding);
   const skip: NameValuePair = ['to skip it', `proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
   const kernels = listKernelFacts(plan, findings);
+  const limits = findings.filter(({ check }) => check === 'skipped-work');
+  const leftOut = limits.map(({ headline, advice }): NameValuePair => ['left out', `${headline}; ${advice}`]);
   // Mail names every machine that is interrupted, whereas chat services limit the length of a field.
   const buildFacts = (before: readonly NameValuePair[], after: readonly NameValuePair[]) => {
     const list = (formatNames: NameListFormatter) => [
       ...before,
+      ...leftOut,
       ...listInterruptionFacts(approval?.admittedPlan ?? plan, earlier, formatNames),
       ...listProtectionFacts(plan, formatNames),
       ...(plan.backupJobs === undefined ? [] : [[backupJobsLabel, formatNames(plan.backupJobs.map(formatBackupJob))] as const]),
@@ -78,6 +81,15 @@ export function buildUpcomingRunNotification(
       text: '',
       code: 'approval',
       facts: toNotificationFacts(...listApprovalFacts(plan, formatTruncatedList), describeApprovalOfCurrentPlan(plan)),
+    };
+  if (isEmptyPlan(plan) && limits[0] !== undefined)
+    return {
+      ...base,
+      severity: 'warning',
+      outcome: `nothing can be done on ${when}: ${limits[0].headline}`,
+      text: '',
+      code: limits[0].check,
+      facts: toNotificationFacts(...leftOut),
     };
   if (isEmptyPlan(plan))
     return {
@@ -129,7 +141,7 @@ export function buildUpcomingRunNotification(
     code: 'approval',
     ...buildFacts(
       [order],
-      [isLimitedByApproval(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
+      [isPartialPlan(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
     ),
   };
 }

@@ -53,7 +53,9 @@ test('refuses an id that matches no finding, and one that is malformed', async (
 test('does not let the timer accept a finding', async () => {
   const program = await createCluster();
   program.startedByTimer = true;
-  assert.equal(await program.runs(['run', '--service', '--accept', id]), 3);
+  await program.runs(['run', '--service', '--accept', id]);
+  assert.match(program.log, /the timer skips pve2: vm 102 \(db\) has no backup/);
+  assert.ok(!program.world.log.entries.some(({ event }) => event.type === 'package.changed'));
 });
 
 test('forgets an acceptance when the run ends', async () => {

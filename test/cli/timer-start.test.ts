@@ -129,18 +129,23 @@ test('waits for a backup that starts just after the timer', async () => {
   assert.deepEqual(patchedNodes(service), ['pve1', 'pve2', 'pve3']);
 });
 
-for (const [limit, config, minutes] of [
-  ['deadlines.drain', 'deadlines: { drain: 30 }', 30],
-  ['the end of the window', "windows: ['sun 03:00-04:45']\ntime_zone: UTC", 45],
-] as const)
-  test(`stops waiting at ${limit}`, async () => {
-    const service = await createCluster(config);
-    inject(service, operatorFaults.startsBackup(102, 300 * minuteMs));
-    assert.equal(await service.runs(), 3);
-    assert.equal(Math.floor(service.clock.elapsed() / minuteMs), minutes);
-    assert.deepEqual(journals(service), []);
-    assert.match(service.log, /blocker: a backup of 102 is running on pve2/);
-  });
+test('stops waiting at deadlines.drain, and patches the other nodes', async () => {
+  const service = await createCluster('deadlines: { drain: 30 }');
+  inject(service, operatorFaults.startsBackup(102, 300 * minuteMs));
+  assert.equal(await service.runs(), 0);
+  assert.match(service.log, /run 20260301-0430-\w+ began/);
+  assert.match(service.log, /the timer skips pve2: a backup of 102 is running on pve2/);
+  assert.deepEqual(patchedNodes(service), ['pve1', 'pve3']);
+});
+
+test('stops waiting at the end of the window', async () => {
+  const service = await createCluster("windows: ['sun 03:00-04:45']\ntime_zone: UTC");
+  inject(service, operatorFaults.startsBackup(102, 300 * minuteMs));
+  assert.equal(await service.runs(), 3);
+  assert.equal(Math.floor(service.clock.elapsed() / minuteMs), 45);
+  assert.deepEqual(journals(service), []);
+  assert.match(service.log, /blocker: a backup of 102 is running on pve2/);
+});
 
 test('refuses a start by an operator at once when a backup runs', async () => {
   const service = await createCluster();
@@ -206,8 +211,11 @@ test('exits 3 from resume when the timer run that it resumes has lost its approv
       ? inject(service, operatorFaults.startsBackup(102, 150 * minuteMs))
       : void service.world.timers.after(1, pauseOnceBegun);
   pauseOnceBegun();
-  assert.equal(await service.runs(), 4);
-  await passTime(service, 60 * minuteMs);
+  service.startsInBackground();
+  await passTime(service, 5 * minuteMs);
+  await service.calls(['pause', '--no-follow']);
+  assert.equal(await service.ends(), 4);
+  await passTime(service, 150 * minuteMs);
   await service.calls(['approve', '--withdraw']);
   service.startedByTimer = false;
   const { exit, err } = await service.calls(['resume']);

@@ -62,6 +62,8 @@ import {
   addShortWindowFindings,
   toReadOnlyRuntime,
   performDryRun,
+  planWithTimerLimits,
+  predictTimerLimits,
   listClusterHoldFindings,
   discoverClusterAndBuildPlan,
   buildPreflightCheckScope,
@@ -83,7 +85,7 @@ import { findRunAwaitingRollback } from '../../engine/lifecycle/take-over.ts';
 import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { withApprovedVersions } from '../../engine/planning/approved-versions.ts';
-import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
+import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
 import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
@@ -94,6 +96,8 @@ import { pauseWaitingRuns } from '../../engine/schedules/waiting-runs.ts';
 import { withReservations } from '../../engine/lifecycle/other-runs.ts';
 import { holdsUpRequest, holdsUpSchedule } from '../../engine/schedules/reservations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
+import type { NodeLimit } from '../../model/run/node-limit.ts';
+import { withLimitsAsSettings } from '../../config/node-settings.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -160,6 +164,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       targets = globals.targets,
       trigger = { kind: 'operator' },
       asApproved = false,
+      skipsBlockedWork = false,
       aheadMs,
       onRefresh,
     }) => {
@@ -169,19 +174,17 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         undefined,
         aheadMs,
       );
-      const checked = await discoverClusterAndBuildPlan(
-        asApproved ? await withApprovedVersions(planning, trigger) : planning,
-        { nodes, targets },
-        onRefresh,
-      );
+      const approved = asApproved ? await withApprovedVersions(planning, trigger) : planning;
+      const buildPlan = (limited: Runtime) => discoverClusterAndBuildPlan(limited, { nodes, targets }, onRefresh);
+      const checked = await (skipsBlockedWork ? planWithTimerLimits(approved, buildPlan) : buildPlan(approved));
       const planned = await addShortWindowFindings(checked, forSchedule(schedule), trigger);
       // The web UI offers to start the newest full plan. A plan made with a non-default configuration file is only a trial, so it is not
       // saved as a full plan.
       const isTrial = (globals.configFile ?? defaultConfigFile) !== defaultConfigFile;
       const isFullPlan =
         !isTrial && nodes.length === 0 && !targets && !globals.stages && !globals.rebootOnly && !globals.renew && !globals.accept;
-      await savePlanByDigest(store, planned.plan, isFullPlan && !isLimitedByApproval(planned.plan) ? planned.findings : undefined);
-      return planned;
+      await savePlanByDigest(store, planned.plan, isFullPlan && !isPartialPlan(planned.plan) ? planned.findings : undefined);
+      return isFullPlan ? { ...planned, timerLimits: await predictTimerLimits(approved, checked) } : planned;
     },
     planRollback: async (request) => {
       const readOnly = toReadOnlyRuntime(runtime);
@@ -225,10 +228,16 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       await listener.waitForPending();
       return isSent;
     },
-    observe: async () =>
-      recordPlanning(toReadOnlyRuntime(await forNewRun()), (recording) =>
-        discoverClusterAndBuildPlan(recording, { nodes: [], targets: globals.targets }),
-      ),
+    observe: async () => {
+      const readOnly = toReadOnlyRuntime(await forNewRun());
+      const observe = (limits: readonly NodeLimit[]) =>
+        recordPlanning({ ...readOnly, config: withLimitsAsSettings(readOnly.config, limits) }, (recording) =>
+          discoverClusterAndBuildPlan(recording, { nodes: [], targets: globals.targets }),
+        );
+      const observed = await observe([]);
+      const timerLimits = globals.schedule === undefined ? [] : await predictTimerLimits(readOnly, observed);
+      return timerLimits.length === 0 ? observed : { ...(await observe(timerLimits)), timerLimits };
+    },
     startOrResume: async (options) =>
       options.dryRun
         ? performDryRun(

@@ -8,7 +8,7 @@ import { buildFullPlan } from '../../engine/lifecycle/run-stages.ts';
 import { refreshPackageLists } from '../../engine/planning/refresh-package-lists.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
-import { withRebootsOfNamedNodes, type Runtime } from '../../engine/runtime.ts';
+import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from '../../engine/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listBackupSpaceWarnings } from '../../stages/os-patching/backup/space-warnings.ts';
@@ -19,10 +19,14 @@ import { createUnknownNodeError, CommandRefusedError } from '../errors.ts';
 import type { BlockingRun } from '../unfinished-run.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
-import { applyTargets } from '../../engine/targets/limit-runtime.ts';
+import { applyTargets, limitRuntimeToTargets } from '../../engine/targets/limit-runtime.ts';
 import { listShortWindowFindings } from '../../engine/schedules/short-windows.ts';
 import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { limitRuntime } from '../../engine/planning/node-limits.ts';
+import { readMachineRecords } from '../../engine/records/record-store.ts';
+import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.ts';
+import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -49,6 +53,31 @@ export async function performDryRun(
 export async function addShortWindowFindings(planned: PlanResult, runtime: Runtime, trigger: RunTrigger): Promise<PlanResult> {
   if (mayIgnoreMaintenanceWindows(trigger)) return planned;
   return { ...planned, findings: [...planned.findings, ...(await listShortWindowFindings(planned.plan, runtime))] };
+}
+
+/** Predicts what the timer would leave out of this plan in an open window. It waits for a task that is running now. */
+export async function predictTimerLimits(
+  runtime: Runtime,
+  { cluster, findings, plan, refreshed }: PlanResult,
+): Promise<readonly NodeLimit[]> {
+  const blockers = findings.filter((finding) => isBlockingFinding(finding) && finding.check !== 'window');
+  if (blockers.some(({ passes }) => passes === true)) return [];
+  const { stages, config, ports } = withoutMaintenanceWindows(
+    plan.targets === undefined ? runtime : limitRuntimeToTargets(runtime, plan.targets),
+  );
+  if (blockers.length === 0)
+    return plan.nodePlans.length === 0 ? [] : listDelayedDrains(await readMachineRecords(ports.store), cluster, config, () => plan);
+  const scope = { only: plan.targets?.nodes ?? [], ...(refreshed === undefined ? {} : { refreshed: true as const }) };
+  const ofPackages = blockers.filter(({ check, subject }) => check === 'packages' && subject !== 'cluster');
+  return stages.nodes.decideLimits(cluster, config, scope, ofPackages);
+}
+
+/** Plans what the timer would do. Each limit becomes a warning. */
+export async function planWithTimerLimits(runtime: Runtime, buildPlan: (runtime: Runtime) => Promise<PlanResult>): Promise<PlanResult> {
+  const planned = await buildPlan(runtime);
+  const limits = await predictTimerLimits(runtime, planned);
+  if (limits.length > 0) return planWithTimerLimits(limitRuntime(runtime, limits), buildPlan);
+  return { ...planned, findings: [...(runtime.config.nodeLimits ?? []).map(toNodeLimitFinding), ...planned.findings] };
 }
 
 /** Returns a copy of the runtime whose shell and HTTP client refuse every change. */

@@ -5,7 +5,7 @@ import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-f
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';
-import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { addReasonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
@@ -128,12 +128,17 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean, schedule: s
       `pass the digest that proxroll plan${formatScheduleOption(schedule)} prints (proxroll approve DIGEST), or add --yes`,
     );
   const actions = await session.connect();
-  const { findings, plan } = await actions.plan({
+  const {
+    findings,
+    plan,
+    timerLimits = [],
+  } = await actions.plan({
     nodes: [],
     trigger: { kind: 'timer' },
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   session.printNotice(formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns('')));
+  if (timerLimits.length > 0) session.printNotice(formatTimerLimits(timerLimits, session.textOptions().width));
   if (isEmptyPlan(plan) || (!yes && !(await session.confirm('Approve this plan for the next scheduled run?')))) {
     session.printNotice('Nothing was approved.');
     return undefined;

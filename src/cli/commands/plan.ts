@@ -23,7 +23,7 @@ import {
   addTargetsArgument,
   type NodeAndStageFilterOptions,
 } from '../options.ts';
-import { formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../plan-output.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
@@ -76,7 +76,7 @@ async function showPlan(
     session.printNotice(formatPackageListRefreshNotice(machines));
   };
   const refreshOption = blockingRun === undefined ? { onRefresh } : {};
-  const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
+  const { findings: checkFindings, plan, timerLimits = [] } = await actions.plan({ nodes: node, ...refreshOption });
   const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
   // A closed maintenance window is only a warning here, because the plan can be approved now and executed later.
   const closedWindow = listClosedWindowFindings(await session.config(), session.environment.clock.now()).map((finding) => ({
@@ -101,7 +101,10 @@ async function showPlan(
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
     if (blocked && !isRefreshed && plan.skippedMachines.some(isSkippedAsUpToDate))
       session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
-    printNextScheduledRun(session, await describeNextScheduledRun(session));
+    const next = await describeNextScheduledRun(session);
+    printNextScheduledRun(session, next);
+    if (timerLimits.length > 0 && (next?.startsMs ?? session.globals.schedule) !== undefined)
+      session.print(formatTimerLimits(timerLimits, session.textOptions().width));
     if (!blocked && !isEmptyPlan(plan))
       session.print(
         formatRunHint(

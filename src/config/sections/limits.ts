@@ -43,7 +43,7 @@ export const limitsSchema = z
       0,
       0,
       unlimited,
-      'How many nodes may be skipped because they could not be emptied, before the run pauses. A node that is half patched or does not come back always pauses the run.',
+      'How many nodes may be skipped because they could not be emptied, before a run that you have started pauses. The timer goes on in any case. A node that is half patched or does not come back always pauses the run.',
     ),
     guests_at_once: integerKey(
       4,

@@ -20,6 +20,7 @@ import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
+import type { WithNodeLimits } from '../../model/run/node-limit.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -318,4 +319,4 @@ type WithRunPurpose = {
   readonly runSchedule?: RunSchedule;
 };
 
-export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose;
+export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose & WithNodeLimits;

@@ -276,11 +276,13 @@ function reduceEvent(
       return {};
     }
     case 'warned': {
-      const { type, takesBack, ...warning } = event;
+      const { type, takesBack, limit, ...warning } = event;
+      for (const node of limit?.nodes ?? []) removeUnfinishedSteps(state, node);
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, headline }) => subject !== event.subject || headline !== takesBack) };
       return {
         warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
+        ...(limit === undefined ? {} : { nodeLimits: [...(state.nodeLimits ?? []), limit] }),
         ...(event.stays === undefined ? {} : { temporaryChanges: state.temporaryChanges.map((change) => withPrecondition(change, event)) }),
       };
     }

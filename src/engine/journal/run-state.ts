@@ -16,6 +16,7 @@ import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { PauseCode, Postponement } from '../../model/run/pause.ts';
 import type { GuestIdentity } from '../../model/guests/guest.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
+import type { NodeLimit } from '../../model/run/node-limit.ts';
 
 /**
  * The state of a run, as computed from its journal. `node` and `bootId` identify the node and boot on which the run was last started or
@@ -70,6 +71,7 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The results of the preflight checks at planning time. Until the run has a plan, these are the results from the start of the run. */
   readonly findings: readonly Finding[];
   readonly warnings: readonly Warning[];
+  readonly nodeLimits?: readonly NodeLimit[];
   readonly resumes: number;
   readonly resumedAtMs?: number;
   /** When the run was last resumed from the pause `return.failed`. Earlier failures to return no longer count. */

@@ -11,6 +11,7 @@ import { listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { getRunOutcome, hasTurnFailed } from './outcome.ts';
 import type { MachinePatchOutcome, RunState } from './run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
+import { findNodeLimit } from '../../model/run/node-limit.ts';
 
 /** Lists each machine that still has work after the run, with its most serious reason. */
 export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachine[] {
@@ -37,6 +38,7 @@ export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachin
 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
 function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
+  if (findNodeLimit(state, turn.node) !== undefined) return true;
   return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
 }
 

@@ -21,6 +21,8 @@ import { listRunSettings } from './run-settings.ts';
 import { runThenReleaseLock } from './release-run.ts';
 import { beginJournal } from './begin-journal.ts';
 import { pruneRuns } from '../records/prune-runs.ts';
+import { toNodeLimitEvent } from '../planning/node-limits.ts';
+import { redactRunEvent } from '../../model/run/redact-event.ts';
 
 const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
 
@@ -66,6 +68,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
       settings: listRunSettings(runtime),
     };
     const journal = await beginJournal(runtime, began, options.onEvent);
+    for (const limit of decision.limits) await journal.record(redactRunEvent(toNodeLimitEvent(limit), runtime.redact));
     await clearLastStartAttemptForRun(store, journal.state);
     await pruneRuns(runtime.ports, initialState, {
       keep: runtime.config.keep_runs,

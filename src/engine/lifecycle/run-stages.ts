@@ -30,7 +30,7 @@ import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn
 import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
-import { isLimitedToNodes, type Runtime, type MachinePatchStage } from '../runtime.ts';
+import { isLimitedToNodes, type Runtime, type MachinePatchStage, type StagePlan } from '../runtime.ts';
 import { includesWindowWait, isPartlyPatched, shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
 import { listHooksOfSteps, listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
@@ -216,7 +216,9 @@ async function planMachines(
   const later = runtime.stages.later.filter((stage) => config.upgrade !== 'none' || stage.readRestartNeed !== undefined);
   const selected = { ...runtime, stages: { ...runtime.stages, later } };
   const planned =
-    isLimitedToNodes(runtime, only) || isForOneNode ? [] : await queryAllNonNodeStages(selected, (stage) => stage.plan(runtime, cluster));
+    isLimitedToNodes(runtime, only) || isForOneNode
+      ? []
+      : await queryAllNonNodeStages(selected, (stage) => planStage(stage, runtime, cluster));
   const results = planned.map((result) => ('subject' in result ? { machines: [], skippedMachines: [result] } : result));
   const machines = results
     .flatMap((result) => result.machines)
@@ -228,6 +230,15 @@ async function planMachines(
       .flatMap(({ skippedMachines }) => skippedMachines)
       .map((skipped) => shortenSkipReason(creditRestartByNodes(skipped, plan))),
   };
+}
+
+/** What stops all node work also stops the work on the machines that the nodes depend on, such as their switches. */
+async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: ClusterState): Promise<StagePlan> {
+  const planned = await stage.plan(runtime, cluster);
+  const limit = runtime.config.nodeLimits?.find(({ skips }) => skips === 'all');
+  if (limit === undefined || stage.affectsNodes !== true) return planned;
+  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: limit.advice }));
+  return { machines: [], skippedMachines: [...planned.skippedMachines, ...skipped] };
 }
 
 function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {

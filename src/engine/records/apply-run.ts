@@ -13,6 +13,7 @@ import { listTurnSteps } from '../machines/turn-progress.ts';
 import { addUnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { updatePatchDates } from './patch-dates.ts';
+import { updateFailedDrain } from './failed-drain.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -24,6 +25,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateHarmfulUpdate,
   updateUnrelatedDamage,
   updateFaults,
+  updateFailedDrain,
   updateDoubt,
   updateRecheck,
   releaseCopies,

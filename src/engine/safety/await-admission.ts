@@ -28,10 +28,12 @@ import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from './time-left.ts';
 import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../steps/wait.ts';
 import { listRequestedAcceptances } from '../../gates/acceptance.ts';
-import { isLimitedByApproval } from '../../model/plan/left-by-approval.ts';
+import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { selectRecentRefreshes } from '../planning/recent-refreshes.ts';
+import type { NodeLimit } from '../../model/run/node-limit.ts';
+import { limitRuntime } from '../planning/node-limits.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -41,11 +43,12 @@ interface Observation {
   readonly plan?: Plan;
   /** The refreshes from which that plan was made. */
   readonly refreshed?: readonly CompletedListRefresh[];
+  readonly refreshFailures?: readonly Finding[];
 }
 
 export type RunStartDecision =
   /** The run may begin. If it must follow an approved or explicitly requested plan, `approved` is the digest of that plan. */
-  | ({ readonly kind: 'begin'; readonly approved: string | undefined } & Observation)
+  | ({ readonly kind: 'begin'; readonly approved: string | undefined; readonly limits: readonly NodeLimit[] } & Observation)
   | ({ readonly kind: 'blocked' } & Observation)
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   | { readonly kind: 'wait-cancelled' };
@@ -56,7 +59,17 @@ const pollMs = 10_000;
 /** Each check uses about one CPU second on every node, so the interval grows to this limit during a long wait. */
 const maxPollMs = 60_000;
 
+/** If waiting has not helped, the timer leaves out the work that is blocked, and asks again for the rest. */
 export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
+  const decision = await waitForAdmission(runtime, options);
+  if (decision.kind !== 'blocked' || options.trigger.kind !== 'timer') return decision;
+  const { run, cluster, plan, refreshFailures } = decision;
+  const scope = { run, only: options.only, ...(plan === undefined ? {} : { refreshed: true as const }) };
+  const limits = runtime.stages.nodes.decideLimits(cluster, runtime.config, scope, refreshFailures);
+  return limits.length === 0 ? decision : waitUntilRunMayStart(limitRuntime(runtime, limits), options);
+}
+
+async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {
   const { store, clock } = runtime.ports;
   const { trigger } = options;
   const schedule = getAppliedScheduleName(runtime.config);
@@ -97,7 +110,14 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
     if (trigger.kind === 'timer' && (await isCancelled())) return { value: cancelled };
     if (verdict.kind === 'blocked') return { value: { ...observation, kind: 'blocked', findings: verdict.findings } };
     if (verdict.kind !== 'wait')
-      return { value: { ...observation, kind: 'begin', approved: getRequestedDigest(trigger, observation.plan) } };
+      return {
+        value: {
+          ...observation,
+          kind: 'begin',
+          approved: getRequestedDigest(trigger, observation.plan),
+          limits: runtime.config.nodeLimits ?? [],
+        },
+      };
 
     if (verdict.isTransient) transientMs = clock.elapsed();
     const reasons = verdict.findings.map(({ headline }) => headline).join('; ');
@@ -165,6 +185,6 @@ async function observeWithPlan(
   const isFullPlan =
     trigger.kind === 'timer' &&
     (plan.schedule !== undefined || (only.length === 0 && (runtime.onlyStages ?? runtime.targets) === undefined));
-  await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isLimitedByApproval(plan) ? findings : undefined);
-  return { run, cluster, findings, plan, refreshed };
+  await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isPartialPlan(plan) ? findings : undefined);
+  return { run, cluster, findings, plan, refreshed, refreshFailures };
 }

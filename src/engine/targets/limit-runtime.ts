@@ -61,6 +61,7 @@ function limitNodeStage(stage: NodePatchStage, targets: RunTargets): NodePatchSt
   return {
     ...stage,
     check: (cluster, config, scope) => stage.check(cluster, config, { ...scope, targets }),
+    decideLimits: (cluster, config, scope, failures) => stage.decideLimits(cluster, config, { ...scope, targets }, failures),
     plan: (cluster, config) => {
       const plan = stage.plan(cluster, config, targets.nodes);
       const skippedNodes = plan.skippedMachines.filter(({ subject }) => targets.nodes.includes(subject));

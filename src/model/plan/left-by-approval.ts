@@ -19,3 +19,8 @@ export function listUpdatesLeftByApproval({ nodePlans, machines = [], skippedMac
 export function isLimitedByApproval(plan: Plan): boolean {
   return listUpdatesLeftByApproval(plan).length > 0;
 }
+
+/** Such a plan is not offered for approval, because the timer would refuse the full one once an obstacle has gone. */
+export function isPartialPlan(plan: Plan): boolean {
+  return plan.skipsBlockedWork === true || isLimitedByApproval(plan);
+}

@@ -35,6 +35,8 @@ export interface Plan {
   readonly targets?: RunTargets;
   /** The named schedule with whose settings the plan was made. */
   readonly schedule?: RunSchedule;
+  /** True if the timer leaves out work on nodes because of an obstacle. */
+  readonly skipsBlockedWork?: true;
   /** What was decided about new kernels. It is missing if there was nothing to decide. */
   readonly kernelDecisions?: KernelDecisions;
 }

@@ -4,6 +4,7 @@ import { guestCopySchema } from './guest-copy.ts';
 import { guestFingerprintSchema } from './guest-fingerprint.ts';
 import { harmfulUpdateSchema } from './harmful-update.ts';
 import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnverifiedTurn } from './turn-facts.ts';
+import { failedDrainSchema } from './failed-drain.ts';
 
 /**
  * - `work-left`: the machine works, but a restart or other work remains.
@@ -60,6 +61,7 @@ export const machineRecordSchema = z.object({
   unfinished: z.array(unfinishedWorkSchema).readonly().optional(),
   /** What the last refresh has seen of a node on a new kernel. */
   worsening: faultSchema.extend({ holdsKernel: z.boolean() }).optional(),
+  failedDrain: failedDrainSchema.optional(),
   repositoryFault: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
   /** What a rollback has not repaired, and whether it showed in a turn that restarted the guest. */

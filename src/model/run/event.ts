@@ -23,6 +23,7 @@ import type { RunSchedule } from './run-schedule.ts';
 import type { RunTargets } from '../plan/targets.ts';
 import type { CompletedListRefresh } from './list-refresh.ts';
 import type { CopyCheck } from '../records/guest-copy.ts';
+import type { NodeLimit } from './node-limit.ts';
 
 export type RunEvent =
   | {
@@ -289,6 +290,8 @@ export type RunEvent =
       readonly stays?: string;
       /** What the administrator must do before starting that guest. It becomes part of the guest's temporary change. */
       readonly precondition?: string;
+      /** The work that the run leaves out from now on. The unfinished steps of its nodes are dropped. */
+      readonly limit?: NodeLimit;
       /** The text of an earlier warning that no longer applies. */
       readonly takesBack?: string;
       /** True if the warning says what the run is waiting for, so that it is dropped when the run pauses, is interrupted or ends. */

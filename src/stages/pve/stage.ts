@@ -27,6 +27,7 @@ import { watchHeldConsumers } from './rollout/consumer-watch.ts';
 import { recordHaActivity } from './rollout/ha-activity.ts';
 import { findUnhealthyNode } from './steps/wait-for-checks.ts';
 import { pruneNodeDownloads } from './rollout/prune-downloads.ts';
+import { decideNodeLimits } from './checks/node-limits.ts';
 
 export const pveStage: NodePatchStage = {
   name: 'pve',
@@ -45,6 +46,7 @@ export const pveStage: NodePatchStage = {
     const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', targets, ...scope }), accepted, command);
     return deferRebootBlockers(hideFollowOnFindings(findings, cluster, config), cluster, config);
   },
+  decideLimits: decideNodeLimits,
   resolveRollback,
   predictStateAfterRevert,
   listRefreshes: (seen, config, only) => {

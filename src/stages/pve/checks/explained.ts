@@ -4,9 +4,12 @@ import type { CheckName } from './preflight.ts';
 
 /**
  * Maps each check name to its explanation. `approval` is included although it is not a preflight check: the plan's approval is verified
- * before the checks, and only for runs that the timer starts. So are `rollback`, the refusal of that command, and `schedule`.
+ * before the checks, and only for runs that the timer starts. So are `rollback`, the refusal of that command, `schedule` and
+ * `skipped-work`.
  */
-export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'schedule' | 'rollback', ProblemCodeExplanation>> = {
+export const pveCheckExplanations: Readonly<
+  Record<CheckName | 'approval' | 'schedule' | 'rollback' | 'skipped-work', ProblemCodeExplanation>
+> = {
   approval: {
     means:
       'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further restart, shutdown or machine. Newer versions alone do not cause this, except on machines with dnf or apk.',
@@ -33,6 +36,11 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval' | 'sch
     means:
       'A scheduled start began no run: it could not wait any longer for another run, the service failed, or no schedule was due when the timer fired.',
     fix: 'Wait for the next start, or use `proxroll run --schedule NAME`. If no schedule was due, `proxroll config check` compares the timer with the configuration.',
+  },
+  'skipped-work': {
+    means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',
+    fix: 'Remove the obstacle that the finding names. The timer then catches up by itself.',
+    more: 'A node that cannot be emptied is upgraded without a reboot, unless one of its packages needs a drain. A node with a problem of its disks, repositories or boot set-up is left alone. A problem of the cluster, of Ceph or of a failed node skips all nodes, and guests are patched if a run without nodes could start.',
   },
   window: {
     means:

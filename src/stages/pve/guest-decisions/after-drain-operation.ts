@@ -198,6 +198,8 @@ function createRefusal(move: GuestMove, failures: readonly FailedAttempt[], situ
 
 /** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
 function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, { run }: Situation): string {
-  const forceStop = `force it off with "${getGuestCliTool(kind)} stop ${vmid}" on ${from} (the run starts it again later)`;
+  // A run of the timer has usually ended by the time that someone reads this.
+  const outlook = run.trigger === 'timer' ? '' : ' (the run starts it again later)';
+  const forceStop = `force it off with "${getGuestCliTool(kind)} stop ${vmid}" on ${from}${outlook}`;
   return findGuestChange(run, vmid)?.kind === 'ha-stopped' ? forceStop : `shut ${title} down from inside the guest, or ${forceStop}`;
 }

@@ -96,7 +96,9 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const continued = continueOfflineMoves(down, cluster, situation);
   if (continued !== undefined) return continued;
   const operations = listAwaitedOperations(situation);
-  const idle = remaining.filter((guest) => !haGuests.includes(guest) && !operations.some(({ vmid }) => vmid === guest.vmid));
+  const first = remaining.filter(({ vmid }) => situation.memory.firstVmids?.includes(vmid));
+  const due = first.length > 0 ? first : remaining;
+  const idle = due.filter((guest) => !haGuests.includes(guest) && !operations.some(({ vmid }) => vmid === guest.vmid));
   // A locked guest is in use by another task. It leaves once the lock is released, unless the drain times out first.
   const queued = sortGuestsByMemoryDescending(
     idle.filter((guest) => isUnlockedAndDue(situation, guest) && !hasExtraTime(guest, situation)),
@@ -108,7 +110,7 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const mayUseOtherSlot = (guest: GuestFacts): boolean => {
     const method = chooseEvacuationMethod(guest, cluster, config);
     const fits = (hasShutdownSlot && method === 'shutdown') || (hasExtraSlot && getSlotKind(guest, method, cluster) === 'extra');
-    return fits && isGuestReadyToEvacuate(guest, remaining, cluster, config);
+    return fits && isGuestReadyToEvacuate(guest, due, cluster, config);
   };
   const withSlot = hasRegularSlot ? queued : queued.filter(mayUseOtherSlot);
   const hasFreeSlot = hasRegularSlot || withSlot.length > 0;
@@ -123,7 +125,7 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const autostart = queued.length > 0 ? describeStartingConsumers(node, situation) : undefined;
   const ready = !waitsForCapacity && autostart === undefined ? sortShutdownsByVmid(withSlot, cluster, config) : [];
   const departure = decideFirst(omitShutdownsBehindRefusal(ready, remaining, cluster, situation), (guest) =>
-    isGuestReadyToEvacuate(guest, remaining, cluster, config) ? decideDeparture(guest, queued, node, cluster, situation) : undefined,
+    isGuestReadyToEvacuate(guest, due, cluster, config) ? decideDeparture(guest, queued, node, cluster, situation) : undefined,
   );
   if (departure !== undefined) return departure;
   const upcoming = [...capacityMoves.map(({ guest }) => guest), ...queued];

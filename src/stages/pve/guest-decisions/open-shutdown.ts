@@ -13,7 +13,7 @@ import type { GuestRef, Situation } from './situation.ts';
 const shutdownGracePeriodMs = 10 * 60_000;
 
 /** systemd forces the power-off after 30 minutes (`JobTimeoutSec` of poweroff.target). */
-const usualMaxShutdownMs = 30 * 60_000;
+export const usualMaxShutdownMs = 30 * 60_000;
 
 export function isWithinGracePeriod(requestedAtMs: number, { timeline }: Situation): boolean {
   return measureAge(timeline, requestedAtMs).ms < shutdownGracePeriodMs;

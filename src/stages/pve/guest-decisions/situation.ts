@@ -147,6 +147,8 @@ export type DrainInterruption = 'pause' | 'cancel';
 export interface StepMemory {
   readonly beganAtMs: number;
   readonly guests: ReadonlyMap<number, GuestAttempts>;
+  /** The guests that have made an earlier drain fail. No other guest leaves before them. */
+  readonly firstVmids?: readonly number[];
   /** An operation whose result is journaled, but has not been acted on yet. */
   readonly finished?: { readonly move: GuestMove; readonly result: GuestOperationResult } | undefined;
   /** The run pauses with this error once no operation is in progress. */

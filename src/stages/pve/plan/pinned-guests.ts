@@ -1,4 +1,4 @@
-/** Decides what happens to a node that has its own `reboot: never` and guests that cannot leave it. */
+/** Decides what happens to a node that has its own `reboot: never`, or whose reboot the timer skips, and guests that cannot leave it. */
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import { isRebootHeldBack } from '../../../config/node-settings.ts';
 import type { Config } from '../../../config/schema.ts';
@@ -11,6 +11,7 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
+import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 
 /** Lists the titles of the running guests that prevent a drain, if the node has its own `reboot: never`. */
 export function listPinnedGuests(node: string, cluster: ClusterState, config: Config, scope: DrainScope = 'all'): readonly string[] {
@@ -35,11 +36,14 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   const { host } = getNodeOrThrow(cluster, node);
   if (!isRebootHeldBack(config, node) || !host.answered || !host.facts.pending.known) return undefined;
   const set = host.facts.pending.value;
-  const guests = listPinnedGuests(node, cluster, config, chooseDrainScope({ node, set, reboots: false }, cluster, config));
+  const scope = chooseDrainScope({ node, set, reboots: false }, cluster, config);
+  const need = `${pluralize(set.changes.length, 'update')} not installed: a drain is needed (${describeDrainReason(set, cluster, config.drain)})`;
+  const limit = findNodeLimit(config, node);
+  if (limit !== undefined && scope !== 'none') return { why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
+  const guests = listPinnedGuests(node, cluster, config, scope);
   if (guests.length === 0) return undefined;
-  const cause = describeDrainReason(set, cluster, config.drain);
   // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.runSchedule)}`;
-  const why = `${pluralize(set.changes.length, 'update')} not installed: a drain is needed (${cause}), but ${formatList(guests)} cannot leave`;
+  const why = `${need}, but ${formatList(guests)} cannot leave`;
   return { why: `${why}; next: ${remedy}`, remedy, hasSkippedUpdates: true };
 }

@@ -72,6 +72,7 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
   return {
     takenAtMs: cluster.takenAtMs,
     ...ordered,
+    ...(config.nodeLimits?.[0] === undefined ? {} : { skipsBlockedWork: true }),
     nodePlans: addCanarySteps(ordered.nodePlans, cluster, config),
     skippedMachines: config.rollback === undefined ? skipped : skipped.filter(({ subject }) => only.includes(subject)),
   };

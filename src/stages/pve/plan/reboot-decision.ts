@@ -16,6 +16,7 @@ import { formatList } from '../../../model/text/format.ts';
 import { listPinnedGuests } from './pinned-guests.ts';
 import { listSchedules } from '../../../config/schedules.ts';
 import { resolveScheduleScope } from '../../../engine/schedules/schedule-scope.ts';
+import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 
 /**
  * Checks that all facts are known that are needed to decide whether a patched node reboots and which guests must leave or return.
@@ -66,6 +67,8 @@ export function decideReboot(
 /** Says how to perform a reboot that `reboot: never` has prevented. Any other blocker gives its own advice. */
 export function findRebootRemedy(name: string, cluster: ClusterState, config: Config): string | undefined {
   if (!isNodeNeverRebooted(config, name)) return undefined;
+  const limit = findNodeLimit(config, name);
+  if (limit !== undefined) return limit.advice;
   const schedule = findRebootingSchedule(name, cluster, config);
   if (schedule !== undefined) return `wait for schedule ${schedule}, which reboots it`;
   const pinned = listPinnedGuests(name, cluster, config);
@@ -107,5 +110,7 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: C
 }
 
 export function describeRebootNever(name: string, config: Config): string {
+  const limit = findNodeLimit(config, name);
+  if (limit !== undefined) return describeObstacle(limit);
   return `${getNodeSettingKey(config, name, 'reboot')} is set to never`;
 }

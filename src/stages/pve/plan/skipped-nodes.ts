@@ -4,9 +4,12 @@ import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings.ts';
+import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
+  const limit = findNodeLimit(config, node.name);
+  if (limit !== undefined && limit.skips !== 'reboot') return { why: describeObstacle(limit), remedy: limit.advice };
   if (isNodeExcluded(config, node.name))
     return { why: 'excluded by patch: false', remedy: `remove ${locateNodeSetting(config, node.name, 'patch')}`, isExpected: true };
   if (only.length > 0 && !only.includes(node.name))

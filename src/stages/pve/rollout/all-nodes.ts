@@ -37,6 +37,13 @@ import { blameStoppedStorageProviders, blameUpdates } from '../steps/guest-failu
 import { forgetFailuresOfRunningGuests } from '../steps/return-records.ts';
 import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
 import { hasFreshPackageLists } from '../../../engine/planning/recent-refreshes.ts';
+import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
+import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
+import { listDelayedDrains } from '../guest-decisions/drain-retry.ts';
+import { ChecksBlockedError } from '../steps/blocked-pause.ts';
+import { tryLimitTurn } from './limit-turn.ts';
+import type { NodeLimit } from '../../../model/run/node-limit.ts';
+import { waitForLateShutdowns } from './late-shutdowns.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -46,7 +53,7 @@ import { hasFreshPackageLists } from '../../../engine/planning/recent-refreshes.
  */
 export async function prepareNodeRollout(context: RunContext, wasPaused: boolean): Promise<ClusterState> {
   const { config } = context.runtime;
-  const { run, targets, node, only, plan, approved, trigger } = context.state();
+  const { only, plan, approved } = context.state();
   if (plan === undefined) await forgetFailuresOfRunningGuests(context);
   // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
   const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
@@ -54,16 +61,29 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   const needsRefresh = ({ node: name }: Step) => replan || (approved === undefined && !hasFreshPackageLists(name, context));
   const steps = () => planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue).filter(needsRefresh);
   await runParallelStepGroup('refresh', steps, context, replan);
-  if (plan !== undefined) return context.getClusterState();
-  // A run started by the systemd timer waits longer for the checks to pass, because a backup job may have started in the same minute.
-  const longTimeoutMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
-  return waitForChecksToPass(
-    context,
-    node,
-    (seen) => deferRebootBlockers(runPreflightChecks(seen, config, { when: 'start', run, only, targets, refreshed: true }), seen, config),
-    0,
-    longTimeoutMs,
-  );
+  return plan === undefined ? waitForStartChecks(context) : context.getClusterState();
+}
+
+/** A run of the timer leaves out what stays blocked, and the drains that it must not repeat yet. */
+async function waitForStartChecks(context: RunContext): Promise<ClusterState> {
+  const { config, stages } = context.runtime;
+  const { run, targets, node, only, trigger } = context.state();
+  const check = (seen: ClusterState) =>
+    deferRebootBlockers(runPreflightChecks(seen, config, { when: 'start', run, only, targets, refreshed: true }), seen, config);
+  if (trigger !== 'timer') return waitForChecksToPass(context, node, check);
+  let limits: readonly NodeLimit[];
+  try {
+    // The timer waits longer, because a backup job may have started in the same minute.
+    const cluster = await waitForChecksToPass(context, node, check, 0, minutesToMs(config.deadlines.drain));
+    limits = listDelayedDrains(await readRecordsBeforeRun(context), cluster, config, () => buildClusterPlan(cluster, config, only));
+    if (limits.length === 0) return cluster;
+  } catch (error) {
+    if (!(error instanceof ChecksBlockedError)) throw error;
+    limits = stages.nodes.decideLimits(context.getClusterState(), config, { run, only, refreshed: true });
+    if (limits.length === 0) throw error;
+  }
+  for (const limit of limits) await context.record(toNodeLimitEvent(limit));
+  return waitForStartChecks(context);
 }
 
 export async function executeNodeRollout(context: RunContext, wasPaused: boolean): Promise<void> {
@@ -81,14 +101,10 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await runParallelStepGroup('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
   for (const nodePlan of nodePlans) {
     await pauseBeforeNodeIfRequested(nodePlan.node, context);
-    try {
-      await (nodePlan.node === config.manualNode ? maintainNodeManually : patchSingleNode)(nodePlan.node, context, wasPaused);
-    } catch (error) {
-      await callOffHaMaintenanceBeforeDrain(error, nodePlan.node, context);
-      if (!(await tryAbandonNode(error, nodePlan.node, context))) throw await learnFromError(error, nodePlan.node, context);
-    }
+    await takeTurn(nodePlan.node, context, wasPaused);
     await endNodeDisruptions(nodePlan.node, context);
   }
+  await waitForLateShutdowns(context);
   await waitForNodesOnline(context);
   await revertRemainingChanges(context);
   await waitForNodesOnline(context);
@@ -100,6 +116,16 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await restartOutdatedCephDaemons(context);
   await warnOfNodesWithBadVersion(context);
   await reviewSuspectsAfterRollback(context);
+}
+
+async function takeTurn(node: string, context: RunContext, wasPaused: boolean): Promise<void> {
+  try {
+    await (node === context.runtime.config.manualNode ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
+  } catch (error) {
+    await callOffHaMaintenanceBeforeDrain(error, node, context);
+    if (await tryLimitTurn(error, node, context)) await takeTurn(node, context, false);
+    else if (!(await tryAbandonNode(error, node, context))) throw await learnFromError(error, node, context);
+  }
 }
 
 /**

@@ -60,6 +60,9 @@ import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { warnOfUnavailableSecurityUpdatesOn } from '../../../engine/planning/approved-versions.ts';
 import { yieldRebootToBackupJobs, waitForJobOnNode, yieldTurnToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
+import { isWaveGivenUp, undoDrain, undoRebootPreparation } from './limit-turn.ts';
+import { mustShutDownInDrain } from '../steps/first-guests.ts';
+import { findNodeLimit } from '../../../model/run/node-limit.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -71,10 +74,27 @@ import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } 
 export async function patchSingleNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   if (context.state().nodesDone.some((done) => done.node === node)) return;
   if (afterPause) await recordGuestsForcedOff(node, context);
+  const [first, second] = [findWave(context, `before:${node}`), findWave(context, `after:${node}`)];
+  if (first !== undefined && second !== undefined && isWaveGivenUp(node, second, context)) {
+    await undoRebootPreparation(node, context);
+    await planRebootWave(node, first, context);
+  }
+  // A drain of the second wave has the same id as one of the first, so that wave must not be looked at again.
+  const isUpgradeOver = second !== undefined && findNodeLimit(context.state(), node) !== undefined;
+  const before = isUpgradeOver ? first : await drainAndUpgrade(node, context, afterPause);
+  if (before !== undefined) await rebootAndVerify(node, before, context, afterPause);
+}
+
+/** Returns the steps that were executed, or `undefined` if the turn has ended because there was nothing to do. */
+async function drainAndUpgrade(node: string, context: RunContext, afterPause: boolean): Promise<PlannedStepGroup | undefined> {
   let before = findWave(context, `before:${node}`);
+  if (before !== undefined && isWaveGivenUp(node, before, context)) {
+    await undoDrain(node, context);
+    before = undefined;
+  }
   if (before === undefined || isUntouched(before, context) || (afterPause && !hasUpgradeStarted(before, context))) {
     const planned = await planUpgradeWave(node, context);
-    if (planned === 'nothing-to-do') return;
+    if (planned === 'nothing-to-do') return undefined;
     before = planned;
   } else {
     if (afterPause) await admitResumedSteps(node, before, context);
@@ -97,6 +117,10 @@ export async function patchSingleNode(node: string, context: RunContext, afterPa
     await executeStep(step, context, step.kind === 'upgrade' ? ensureStillDrained : undefined);
     if (isLastBeforeRepair(step, wave, context)) await waitUntilRepairMayContinue(node, context);
   }
+  return wave;
+}
+
+async function rebootAndVerify(node: string, before: PlannedStepGroup, context: RunContext, afterPause: boolean): Promise<void> {
   const earlier = findWave(context, `after:${node}`);
   const after = earlier ?? (await planRebootWave(node, before, context));
   if (earlier !== undefined && afterPause) await admitResumedSteps(node, after, context);
@@ -268,6 +292,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     }
     await warnOfUnavailableSecurityUpdatesOn(node, planned.reason.leftByApproval ?? [], context);
     const rejected = listRejectedInstallNotes(node, context.state());
+    const { why, remedy = '' } = planned.reason;
+    const needsAdvice = findNodeLimit(config, node) !== undefined && !why.endsWith(remedy);
     const isUpToDate = isSkippedAsUpToDate(planned.reason);
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
@@ -275,7 +301,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
       node,
       packages,
       rebooted: false,
-      left: [...rejected, ...(packages === 0 ? [planned.reason.why] : [])],
+      left: [...rejected, ...(packages === 0 ? [needsAdvice ? `${why}; next: ${remedy}` : why] : [])],
       ...(rejected.length === 0 ? {} : { failed: true }),
       ...(isUpToDate && packages === 0 ? { upToDate: true } : {}),
     });
@@ -290,7 +316,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const scope = nodePlan.drained ? getDrainScope(nodePlan.steps) : 'none';
   const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, scope, nodePlan.rebootReasons);
   const restartedVmids = context.state().returned.map(({ change }) => change.vmid);
-  const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
+  const stopsEarly = nodePlan.rebootReasons.length > 0 && (await mustShutDownInDrain(node, context));
+  const steps = stopsEarly ? first : scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
   const before = buildTurnBaseline(nodePlan, cluster, config);
   await probeCanaries(nodePlan, cluster, context);
@@ -309,12 +336,15 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const shutDown = listGuestsToShutDown(node, cluster, config);
   const runningAgain = listGuestsToEvacuate(cluster, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
   const isEmpty = getDrainScope(before.steps) === 'all' && runningAgain.length === 0;
-  const emptied = isEmpty ? 'yes' : hasPlannedDrain(node, context) ? 'partly' : 'no';
+  // A wave that was given up may have lost its drain step, but its guests still have to return.
+  const wasDrained = hasPlannedDrain(node, context) || findWave(context, `after:${node}`) !== undefined;
+  const emptied = isEmpty ? 'yes' : wasDrained ? 'partly' : 'no';
   const baseline = before.before && addRecentKernelErrors(cluster, node, before.before, config);
   const planned = planStepsAfterUpgrade(node, cluster, reasons, emptied, config, baseline);
   // If the drain left guests running until the reboot, the step that shuts them down is kept even if none is running now. The node may have
   // just booted and be about to start them.
-  const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
+  const stopsLate = isSpared || (shutDown.length > 0 && !(await mustShutDownInDrain(node, context)));
+  const steps = stopsLate ? deferGuestShutdown(planned, node) : planned;
   await admitRebootSteps(node, steps, cluster, context);
   await recordTurnBaselines(node, steps, cluster, context);
   const isCephOutdated = reasons.length === 0 && predictOutdatedCephDaemons(node, cluster, getUpgradePackages(before, context)).length > 0;

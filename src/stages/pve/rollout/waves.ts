@@ -14,6 +14,9 @@ import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
+import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
+import { PauseError, toPauseReason } from '../../../model/run/pause.ts';
+import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 
 /**
  * Executes a group of steps in parallel. The steps are planned first, unless the journal already contains the group.
@@ -48,7 +51,28 @@ export function findJournaledGroupSteps({ waves, steps }: RunState, name: Parall
 export async function executeStepsConcurrently(steps: readonly Step[], context: RunContext): Promise<void> {
   const results = await Promise.allSettled(steps.map((step) => executeStep(step, context)));
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
-  if (failed !== undefined) throw failed.reason;
+  if (failed !== undefined && !(await trySkipNodesWithoutPackages(steps, results, context))) throw failed.reason;
+}
+
+/** If another node has reached its repositories, the failure is no outage, and a run of the timer skips only the nodes that have not. */
+async function trySkipNodesWithoutPackages(
+  steps: readonly Step[],
+  results: readonly PromiseSettledResult<unknown>[],
+  context: RunContext,
+): Promise<boolean> {
+  const { trigger, schedule, waves } = context.state();
+  const limits = steps.flatMap(({ node }, index) => {
+    const result = results[index];
+    const error: unknown = result?.status === 'rejected' ? result.reason : undefined;
+    if (!(error instanceof PauseError) || (error.code !== 'refresh.failed' && error.code !== 'fetch.failed')) return [];
+    if (waves.some(({ wave }) => wave === `before:${node}`)) return [];
+    const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, schedule)}`);
+    return { nodes: [node], skips: 'node' as const, headline, evidence, advice };
+  });
+  const succeeded = results.filter(({ status }) => status === 'fulfilled').length;
+  if (trigger !== 'timer' || succeeded === 0 || succeeded + limits.length < steps.length) return false;
+  for (const limit of limits) await context.record(toNodeLimitEvent(limit));
+  return true;
 }
 
 export function planAptRefreshSteps(cluster: ClusterState, config: Config, only: readonly string[]): readonly Step[] {

@@ -1,7 +1,7 @@
 /** Turns blocking findings into a pause. */
 import { listAcceptableFindings } from '../../../gates/acceptance.ts';
 import type { Finding } from '../../../model/run/finding.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 
 export const thenResume = '; then: proxroll resume';
 
@@ -20,13 +20,22 @@ const healthChecks: readonly string[] = [
   'storage-redundancy',
 ];
 
+export class ChecksBlockedError extends PauseError {
+  constructor(
+    readonly blockers: readonly Finding[],
+    reason: PauseReason,
+  ) {
+    super('check.blocked', reason);
+  }
+}
+
 /** @param shown - The findings that are not consequences of the others. */
 export function createBlockedPause(blocking: readonly Finding[], shown = blocking): PauseError {
   const acceptable = listAcceptableFindings(blocking);
   const suspects = blocking.flatMap(({ check, subject, passes }) => (healthChecks.includes(check) && passes !== true ? subject : []));
   // The advice of this check says itself when to resume, because there is nothing to resume after a rollback.
   const isComplete = shown.every(({ check, severity }) => check === 'node-health' && severity === 'blocker');
-  return new PauseError('check.blocked', {
+  return new ChecksBlockedError(shown, {
     headline: shown.map(({ headline }) => headline).join('; '),
     evidence: shown.map(({ evidence }) => evidence).join('; '),
     advice: [...new Set(shown.map(({ advice }) => advice))].join('; ') + (isComplete ? '' : thenResume),

@@ -27,6 +27,7 @@ import {
   withdrawHaMaintenanceRequest,
 } from './ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from './wait-for-checks.ts';
+import { readFirstGuests } from './first-guests.ts';
 
 const maxStateAgeMs = 60_000;
 
@@ -40,6 +41,7 @@ export const drainHandler: StepHandler<DrainStep> = {
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     const goal = { goal: 'off-node', step } as const;
     const session = createDrainSession(step, context);
+    session.memory = { ...session.memory, firstVmids: (await readFirstGuests(step.node, context)).map(({ vmid }) => vmid) };
     // The guest decisions ask for requests, the window and the alerts again after this wait.
     if (step.sparesStopped !== true) await announceReboot(step.node, 'shutdown', context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));

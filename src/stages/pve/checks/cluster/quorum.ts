@@ -21,6 +21,7 @@ import { mayHoldBackReboots } from '../guests/held-reboots.ts';
 import { suggestMigrating } from '../guests/policy-fixes.ts';
 import { findQuorumRepair, keepsQuorumWithoutQdevice, moveQdeviceAdvice } from './quorum-repair.ts';
 import { assessQuorumWithoutNode } from './quorum-votes.ts';
+import { patchesNodes } from '../run-scope.ts';
 
 export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
@@ -61,11 +62,12 @@ function describeIsolatedNode(evidence: string, { cluster: { ownNode }, allHosts
   };
 }
 
-function describeUnreliableQdevice(evidence: string, { scope, cluster }: PreflightContext): FindingWithoutCheckName {
+function describeUnreliableQdevice(evidence: string, context: PreflightContext): FindingWithoutCheckName {
+  const { scope, cluster } = context;
   const removal = keepsQuorumWithoutQdevice(cluster.nodes) ? ', or remove the device with: pvecm qdevice remove' : '';
   const stopped = blameStoppedGuests(scope.temporaryChanges ?? []);
   return {
-    severity: 'blocker',
+    severity: patchesNodes(context) ? 'blocker' : 'warning',
     subject: 'cluster',
     headline: 'the quorum device is not voting reliably',
     evidence: stopped === undefined ? evidence : `${stopped.evidence}; ${evidence}`,

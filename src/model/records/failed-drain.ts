@@ -1,0 +1,11 @@
+/** A drain that a run of the timer has given up. It is remembered until the node has rebooted. */
+import { z } from 'zod';
+
+export const failedDrainSchema = z.object({
+  atMs: z.number(),
+  headline: z.string(),
+  advice: z.string(),
+  /** The guests that did not leave, each with its evacuation method and its lock at that time. */
+  guests: z.array(z.object({ vmid: z.number(), method: z.string(), lock: z.string().optional() })).readonly(),
+});
+export type FailedDrain = Readonly<z.infer<typeof failedDrainSchema>>;

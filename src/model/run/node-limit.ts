@@ -1,0 +1,49 @@
+/** The work on nodes that a run of the timer leaves out because of an obstacle, so that it can do the rest. */
+import type { FailedDrain } from '../records/failed-drain.ts';
+import { formatList } from '../text/format.ts';
+import type { Finding } from './finding.ts';
+
+export interface NodeLimit {
+  readonly nodes: readonly string[];
+  /**
+   * - `reboot`: the node is neither drained nor rebooted. It is upgraded if its packages need no drain.
+   * - `node`: the node is left alone.
+   * - `all`: the obstacle stops all node work, and the run is judged like one that patches only guests and other machines.
+   */
+  readonly skips: 'reboot' | 'node' | 'all';
+  readonly headline: string;
+  readonly evidence: string;
+  readonly advice: string;
+  /** True if the obstacle is part of the cluster's set-up, so that an early retry would meet it again. */
+  readonly isLasting?: true;
+  /** The guests that did not leave, if the run has tried to drain the node. */
+  readonly stuckGuests?: FailedDrain['guests'];
+}
+
+export interface WithNodeLimits {
+  /** A later limit of a node is stricter than an earlier one. */
+  readonly nodeLimits?: readonly NodeLimit[];
+}
+
+export function findNodeLimit({ nodeLimits = [] }: WithNodeLimits, node: string): NodeLimit | undefined {
+  return nodeLimits.filter(({ nodes }) => nodes.includes(node)).at(-1);
+}
+
+export function isNodeLeftAlone(limits: WithNodeLimits, node: string): boolean {
+  return (findNodeLimit(limits, node)?.skips ?? 'reboot') !== 'reboot';
+}
+
+export function describeObstacle({ headline, evidence }: NodeLimit): string {
+  return evidence === '' ? headline : `${headline} (${evidence})`;
+}
+
+export function describeNodeLimit({ nodes, skips, headline }: NodeLimit): string {
+  const what = { reboot: `the drain and reboot of ${formatList(nodes)}`, node: formatList(nodes), all: 'all nodes' }[skips];
+  return `the timer skips ${what}: ${headline}`;
+}
+
+export function toNodeLimitFinding(limit: NodeLimit): Finding {
+  const { nodes, skips, evidence, advice } = limit;
+  const subject = skips === 'all' ? 'cluster' : formatList(nodes);
+  return { check: 'skipped-work', severity: 'warning', subject, headline: describeNodeLimit(limit), evidence, advice };
+}

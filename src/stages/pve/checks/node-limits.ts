@@ -1,0 +1,118 @@
+/**
+ * Decides what a run of the timer leaves out so that no check blocks it. No finding is overridden: the checks run again on the reduced
+ * work, which also shows what that means for the other nodes, such as a missing canary or a migration target that stays too old.
+ */
+import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
+import type { Config } from '../../../config/schema.ts';
+import type { PreflightCheckScope } from '../../../engine/runtime.ts';
+import { isGuestEnrolled } from '../../../gates/health-baseline.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { findReasonsGuestCannotMove } from '../../../model/guests/migration-obstacles.ts';
+import { mapQueryResult, valueOrDefault } from '../../../model/query-result.ts';
+import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
+import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../../model/run/node-limit.ts';
+import { getMigrationOptions } from '../placement/targets.ts';
+import { hideFollowOnFindings } from './follow-on-findings.ts';
+import { runPreflightChecks, type CheckName } from './preflight.ts';
+import { mayPatchGuest } from './run-scope.ts';
+
+/**
+ * What a finding about one node or its guests skips. Any other check may show a failed node, an update that does harm or a cluster without
+ * redundancy, and stops all node work. So does a finding about the whole cluster, such as a missing quorum vote.
+ */
+const skipsByCheck: Readonly<Record<string, 'reboot' | 'node'>> = {
+  quorum: 'reboot',
+  'storage-servers': 'reboot',
+  'backup-server': 'reboot',
+  zfs: 'reboot',
+  'guest-state': 'reboot',
+  'guest-locks': 'reboot',
+  'guest-policy': 'reboot',
+  'guest-moves': 'reboot',
+  memory: 'reboot',
+  tasks: 'node',
+  'boot-facts': 'node',
+  'boot-loader': 'node',
+  'next-boot': 'node',
+  'new-kernel': 'node',
+  'root-space': 'node',
+  'boot-space': 'node',
+  'archive-space': 'node',
+  repositories: 'node',
+  subscription: 'node',
+  packages: 'node',
+  backups: 'node',
+} satisfies Partial<Record<CheckName, 'reboot' | 'node'>>;
+
+/**
+ * Returns the limits to add to those of the configuration. The list is empty if nothing blocks the run, if no limit helps, or if no machine
+ * would be left to patch.
+ *
+ * @param refreshFailures - The blockers that no check can see.
+ */
+export function decideNodeLimits(
+  cluster: ClusterState,
+  config: Config,
+  selection: PreflightCheckScope,
+  refreshFailures: readonly Finding[] = [],
+): readonly NodeLimit[] {
+  const scope = { ...selection, when: 'start' } as const;
+  const nodes = cluster.nodes
+    .map(({ name }) => name)
+    .filter((name) => !isNodeExcluded(config, name) && (scope.only.length === 0 || scope.only.includes(name)));
+  const hasGuests = valueOrDefault(cluster.guests, []).some(
+    (guest) => isGuestEnrolled(guest, config) && mayPatchGuest(guest, { cluster, config, scope }),
+  );
+  const extend = (limits: readonly NodeLimit[]): readonly NodeLimit[] => {
+    const limited = withNodeLimits(config, limits);
+    if (!hasGuests && nodes.every((node) => isNodeLeftAlone(limited, node))) return [];
+    const blockers = [
+      ...hideFollowOnFindings(runPreflightChecks(cluster, limited, scope), cluster, limited),
+      ...refreshFailures.filter(({ subject }) => !isNodeLeftAlone(limited, subject)),
+    ].filter(isBlockingFinding);
+    if (blockers.length === 0) return limits.filter((limit) => limit.nodes.some((node) => findNodeLimit(limited, node) === limit));
+    if (limits.some(({ skips }) => skips === 'all')) return [];
+    const own = nodes.flatMap((node) => findLimitOfNode(node, blockers, cluster, limited) ?? []);
+    // A limit can hide a blocker that concerns all nodes, because Ceph does not object to a node that stays up.
+    const general = blockers.filter((blocker) => listAffectedNodes(blocker, cluster).length === 0 && blocker.check !== 'packages');
+    if (general.length === 0 && own.length > 0) return extend([...limits, ...own]);
+    return extend([{ nodes, skips: 'all', ...summarize(general.length > 0 ? general : blockers) }]);
+  };
+  return nodes.length === 0 ? [] : extend([]);
+}
+
+/** Returns the next stricter limit of a node that any of the blockers is about. */
+export function findLimitOfNode(node: string, blockers: readonly Finding[], cluster: ClusterState, config: Config): NodeLimit | undefined {
+  const own = blockers.filter((blocker) => listAffectedNodes(blocker, cluster).includes(node));
+  if (own.length === 0 || isNodeLeftAlone(config, node)) return undefined;
+  const skips = findNodeLimit(config, node) === undefined && own.every(({ check }) => skipsByCheck[check] !== 'node') ? 'reboot' : 'node';
+  const isLasting = own.every((blocker) => isPartOfSetUp(blocker, cluster, config));
+  return { nodes: [node], skips, ...summarize(own), ...(isLasting ? { isLasting } : {}) };
+}
+
+/** The list is empty if the blocker stops all node work. */
+export function listAffectedNodes(blocker: Finding, cluster: ClusterState): readonly string[] {
+  if (skipsByCheck[blocker.check] === undefined) return [];
+  if (cluster.nodes.some(({ name }) => name === blocker.subject)) return [blocker.subject];
+  return listAffectedGuests(blocker, cluster).map(({ node }) => node);
+}
+
+function listAffectedGuests({ subject, guests = [subject] }: Finding, cluster: ClusterState): readonly GuestFacts[] {
+  return valueOrDefault(cluster.guests, []).filter((guest) => guests.includes(formatGuestTitle(guest)));
+}
+
+/** A device or a local disk stays, whereas a lock or a forgotten ISO image may be gone tomorrow. */
+function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: Config): boolean {
+  if (blocker.check !== 'guest-moves') return ['quorum', 'storage-servers', 'guest-policy', 'new-kernel'].includes(blocker.check);
+  return listAffectedGuests(blocker, cluster).every(({ lock: _lock, ...guest }) => {
+    const ejected = mapQueryResult(guest.config, (own) => ({ ...own, volumes: own.volumes.filter(({ use }) => use !== 'iso') }));
+    return findReasonsGuestCannotMove({ ...guest, config: ejected }, cluster, getMigrationOptions(guest, cluster, config)).length > 0;
+  });
+}
+
+function summarize(blockers: readonly Finding[]): Pick<NodeLimit, 'headline' | 'evidence' | 'advice'> {
+  const join = (field: 'headline' | 'evidence' | 'advice'): string =>
+    [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
+  return { headline: join('headline'), evidence: join('evidence'), advice: join('advice') };
+}

@@ -1,0 +1,67 @@
+/**
+ * Keeps the timer from interrupting a node's other guests again for a drain that has failed. The guests that were stuck go first and alone.
+ * If they cannot, the drain waits until one of them has changed, or for four weeks, because a repair inside a guest leaves no trace.
+ */
+import type { Config } from '../../../config/schema.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest, isHaManagedGuest } from '../../../model/guests/evacuation-method.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { getDrainScope } from '../../../model/plan/drain-scope.ts';
+import type { Plan } from '../../../model/plan/plan.ts';
+import type { FailedDrain } from '../../../model/records/failed-drain.ts';
+import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
+import type { NodeLimit } from '../../../model/run/node-limit.ts';
+import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { findStorageServer } from './open-shutdown.ts';
+import { isGuestReadyToEvacuate } from './start-order.ts';
+
+/** This is a day less than four weeks, so that it is over when the same schedule starts again. */
+const retryDelayMs = 27 * 24 * 60 * 60_000;
+
+/** Lists the guests that are still as they were when the drain failed. */
+export function listStuckGuests(
+  node: string,
+  failed: FailedDrain | undefined,
+  cluster: ClusterState,
+  config: Config,
+): readonly GuestFacts[] {
+  return listActiveGuests(cluster, node).filter((guest) =>
+    failed?.guests.some(
+      ({ vmid, method, lock }) => vmid === guest.vmid && lock === guest.lock && method === chooseEvacuationMethod(guest, cluster, config),
+    ),
+  );
+}
+
+/** The HA manager chooses its own order, and a guest that others depend on must stop after them. */
+export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
+  if (isHaManagedGuest(guest, cluster) || findStorageServer(guest.vmid, { cachedCluster: cluster }) !== undefined) return false;
+  const stopping = listActiveGuests(cluster, guest.node).filter((other) => chooseEvacuationMethod(other, cluster, config) === 'shutdown');
+  return isGuestReadyToEvacuate(guest, stopping, cluster, config);
+}
+
+/** @param buildPlan - It is called only if a drain may have to wait. */
+export function listDelayedDrains(
+  records: readonly MachineRecord[],
+  cluster: ClusterState,
+  config: Config,
+  buildPlan: () => Plan,
+): readonly NodeLimit[] {
+  return cluster.nodes.flatMap(({ name }): readonly NodeLimit[] => {
+    const failed = findMachineRecord(records, name)?.failedDrain;
+    if (failed === undefined || Math.abs(cluster.takenAtMs - failed.atMs) >= retryDelayMs) return [];
+    const stuck = listStuckGuests(name, failed, cluster, config);
+    if (stuck.length === 0 || !wouldInterruptOthersFirst(name, stuck, cluster, config)) return [];
+    if (!buildPlan().nodePlans.some(({ node, steps }) => node === name && getDrainScope(steps) !== 'none')) return [];
+    const evidence = 'another attempt would interrupt other guests first, so the timer makes one only every four weeks';
+    return [{ nodes: [name], skips: 'reboot', headline: failed.headline, evidence, advice: failed.advice }];
+  });
+}
+
+function wouldInterruptOthersFirst(node: string, stuck: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+  const goFirst = stuck.every((guest) => canGoFirst(guest, cluster, config));
+  return listActiveGuests(cluster, node).some((other) => {
+    const method = chooseEvacuationMethod(other, cluster, config);
+    if (stuck.includes(other) || method === 'leave' || !evacuationRestartsGuest(method, other.kind)) return false;
+    return !goFirst || isHaManagedGuest(other, cluster);
+  });
+}

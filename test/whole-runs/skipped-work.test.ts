@@ -1,0 +1,156 @@
+/** A run of the timer leaves out only what an obstacle blocks, and catches up once that has gone. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestSpec, NodeSpec } from '../../sim/world/spec.ts';
+import { readRun } from '../../src/engine/journal/stored-runs.ts';
+import { leavesWorkDue } from '../../src/engine/journal/work-due.ts';
+import { readOpenProblems } from '../../src/engine/records/record-store.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
+
+const dayMs = 24 * 60 * 60_000;
+const fix = { name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-1+deb13u1' };
+const due: NodeSpec = { pending: [fix], newKernel: '6.14.11-9-pve' };
+const dongle: GuestSpec = { name: 'zigbee', on: 'pve2', config: { usb0: 'host=1-2' } };
+const desktop: GuestSpec = { name: 'desktop', on: 'pve2', shutdownMs: 'never' };
+const wiki: GuestSpec = { kind: 'lxc', name: 'wiki', on: 'pve2', inside: { pending: [fix] } };
+const patchWiki = 'guests: { patch: { 110: { name: wiki } } }\n';
+
+function makeSite(guests: Record<number, GuestSpec>, config = '', nodes: Record<string, NodeSpec> = {}): Promise<SimulatedProgram> {
+  const world = { nodes: { pve1: {}, pve2: due, pve3: due, ...nodes }, guests };
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config, mail: { send: async () => {}, probe: async () => {} } });
+}
+
+interface Night {
+  readonly rebooted: readonly string[];
+  readonly stopped: readonly number[];
+  readonly problems: readonly string[];
+  readonly staysDue: boolean;
+}
+
+async function fireTimer(program: SimulatedProgram, afterDays = 0): Promise<Night> {
+  await program.clock.pass(afterDays * dayMs);
+  const [rebooted, stopped, runs] = [new Set<string>(), new Set<number>(), new Array<string>()];
+  program.world.log.listen(({ event }) => {
+    if (event.type === 'node.down') rebooted.add(event.node);
+    if (event.type === 'guest.stopped') stopped.add(event.vmid);
+  });
+  program.onRunEvent = (event) => void (event.type === 'run.began' && runs.push(event.run));
+  program.startedByTimer = true;
+  await program.runs();
+  program.startedByTimer = false;
+  const store = program.disk.open();
+  assert.equal(runs.length, 1, program.log);
+  const stored = await program.clock.drive(readRun(store, runs.join()));
+  assert.ok(stored.readable && stored.state.phase === 'finished', program.log);
+  assert.deepEqual(stored.state.temporaryChanges, []);
+  const problems = (await program.clock.drive(readOpenProblems(store))).map(({ machine, kind }) => `${machine} ${kind}`).sort();
+  return { rebooted: [...rebooted], stopped: [...stopped], problems, staysDue: leavesWorkDue(stored.state) };
+}
+
+function hasFix(program: SimulatedProgram, machine: string | number): boolean {
+  const system = typeof machine === 'string' ? program.world.node(machine) : program.world.guest(machine).inside;
+  return system?.apt.installed.get(fix.name) === fix.to;
+}
+
+const withoutPve2: Night = { rebooted: ['pve3'], stopped: [], problems: ['pve2 unpatched'], staysDue: true };
+const caughtUp: Night = { rebooted: ['pve2'], stopped: [], problems: [], staysDue: false };
+
+test('upgrades the node of a USB dongle in place without any configuration, but refuses a person', async () => {
+  const program = await makeSite({ 101: dongle });
+  assert.equal((await program.calls(['run', '--yes'])).exit, 3);
+  assert.deepEqual(await fireTimer(program), { ...withoutPve2, staysDue: false });
+  assert.equal(hasFix(program, 'pve2'), true);
+  assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [], staysDue: false });
+});
+
+test('installs nothing on such a node if one package needs a drain', async () => {
+  const program = await makeSite({ 101: dongle }, '', { pve2: { pending: [fix, { name: 'lxcfs', from: '6.0.4-1', to: '6.0.5-1' }] } });
+  assert.deepEqual(await fireTimer(program), { ...withoutPve2, staysDue: false });
+  assert.equal(hasFix(program, 'pve2'), false);
+});
+
+test('reboots a node once its stale lock has gone', async () => {
+  const program = await makeSite({ 101: { name: 'db', on: 'pve2', lock: 'backup' } });
+  assert.deepEqual(await fireTimer(program), withoutPve2);
+  program.world.guest(101).lock = undefined;
+  assert.deepEqual(await fireTimer(program, 7), caughtUp);
+});
+
+for (const [obstacle, guest] of [
+  ['a local ISO image', { config: { ide2: 'local:iso/debian.iso,media=cdrom' } }],
+  ['too little memory elsewhere', { memoryBytes: 900 * 2 ** 30 }],
+] as const)
+  test(`skips only one reboot for ${obstacle}`, async () => {
+    const program = await makeSite({ 101: { name: 'db', on: 'pve2', ...guest } }, '', { pve2: { ...due, memoryBytes: 2 ** 40 } });
+    assert.deepEqual(await fireTimer(program), withoutPve2);
+    assert.equal(hasFix(program, 'pve2'), true);
+  });
+
+test('leaves a node with a full disk alone', async () => {
+  const program = await makeSite({}, '', { pve2: { ...due, fileSystems: { '/': { totalBytes: 2 ** 36, freeBytes: 2 ** 20 } } } });
+  assert.deepEqual(await fireTimer(program), withoutPve2);
+  assert.equal(hasFix(program, 'pve2'), false);
+});
+
+for (const timer of ['any-plan', 'approved-plans'])
+  test(`leaves a node alone whose repository answers 401, with ${timer}`, async () => {
+    const program = await makeSite({}, `timer: ${timer}\n`);
+    await program.calls(['approve', '--yes']);
+    program.world.node('pve2').apt.brokenRepositories.set('http://download.proxmox.com/debian/pve', '401  Unauthorized');
+    assert.deepEqual(await fireTimer(program), withoutPve2);
+    assert.equal(hasFix(program, 'pve2'), false);
+  });
+
+test('patches the guests but no node while a node is down', async () => {
+  const program = await makeSite({ 110: wiki }, patchWiki, { pve3: { off: true } });
+  const { rebooted, staysDue } = await fireTimer(program);
+  assert.deepEqual([rebooted, staysDue, hasFix(program, 'pve2'), hasFix(program, 110)], [[], true, false, true]);
+});
+
+test('an approval of the full plan covers the run that skips a reboot', async () => {
+  const program = await makeSite({ 101: dongle, 110: wiki }, `${patchWiki}timer: approved-plans\n`);
+  const { out, err } = await program.calls(['approve', '--yes']);
+  assert.match(out + err, /While this lasts, the timer skips the drain and reboot of pve2/);
+  assert.deepEqual((await fireTimer(program)).rebooted, ['pve3']);
+  assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, true]);
+});
+
+test('the plan, the rehearsal and the notice say what the timer skips', async () => {
+  const program = await makeSite({ 101: dongle }, 'time_zone: UTC\nschedules: { weekly: { schedule: [mon 02:00] } }\n');
+  const said = /the timer skips the drain and reboot of pve2: vm 101/;
+  for (const [command, expected] of [
+    ['plan', 3],
+    ['rehearse', 0],
+  ] as const) {
+    const { exit, out } = await program.calls([command, '--schedule', 'weekly']);
+    assert.match(out.replaceAll(/\s+/g, ' '), said);
+    assert.equal(exit, expected, out);
+  }
+  const facts = new Map<string, string>();
+  program.onTold = (_receiver, message) => message.facts.forEach(({ name, value }) => facts.set(name, value));
+  program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  program.nextStartMs = Date.UTC(2026, 2, 2, 2);
+  await program.calls(['notify', 'plan']);
+  assert.match(facts.get('left out') ?? '', said);
+  assert.equal(facts.get('reboots'), 'pve3');
+});
+
+for (const policy of ['shutdown', 'migrate'])
+  test(`asks a VM that has ignored its shutdown before a container with the policy ${policy}`, async () => {
+    const config = `guests: { policy: { 101: shutdown, 110: ${policy} }, patch: { 110: { name: wiki } } }\n`;
+    const program = await makeSite({ 101: desktop, 110: wiki }, config, { pve3: {} });
+    assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110] });
+    assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, true]);
+    assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
+    program.world.guest(101).shutdownMs = undefined;
+    assert.deepEqual(await fireTimer(program, 7), { ...caughtUp, stopped: [101, 110] });
+  });
+
+test('waits four weeks if the VM that has ignored its shutdown must stop last', async () => {
+  const guests = { 101: { ...desktop, config: { startup: 'order=1' } }, 110: wiki };
+  const program = await makeSite(guests, 'guests: { policy: shutdown }\n', { pve3: {} });
+  assert.deepEqual((await fireTimer(program)).stopped, [110]);
+  assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
+  program.world.guest(101).shutdownMs = undefined;
+  assert.deepEqual(await fireTimer(program, 21), { ...caughtUp, stopped: [110, 101] });
+});
