@@ -39,8 +39,8 @@ export type OfferedPlan = Omit<DisplayedPlan, 'counter'>;
 export interface WebUiStoredData {
   /** The latest run, which may have ended. */
   readonly run?: DisplayedRun;
-  /** The unfinished runs that `run` has passed, newest first. This is missing if a recent journal is damaged. */
-  readonly passedRuns?: readonly RunState[];
+  /** The unfinished runs that are less urgent than `run`. This is missing if a recent journal is damaged. */
+  readonly otherUnfinishedRuns?: readonly RunState[];
   /** Set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
   /** The latest plan. It is missing if a run has started since the plan was made. */
@@ -78,13 +78,13 @@ export async function readWebUiStoredData(store: StateStore, previous?: WebUiSto
   if (previous !== undefined && isSameFingerprint(fingerprint, previous.fingerprint)) return addStepProgress(store, previous);
   const unfinished = await tryListUnfinishedRuns(store);
   // As in `proxroll status`, a run that waits for its window comes before the ended runs that have passed it.
-  const name = (unfinished ?? (await tryListUnfinishedRuns(store, 1)))?.[0]?.run ?? (await listRuns(store)).at(-1);
+  const name = unfinished?.[0]?.run ?? (await listRuns(store)).at(-1);
   const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous?.run);
   const latestPlan = await readNewestFullPlan(store);
   const isNewerThanRun = latestPlan !== undefined && isPlanNewerThanRun(latestPlan, latest.run);
   return addStepProgress(store, {
     ...latest,
-    ...omitUndefined({ passedRuns: unfinished?.slice(1).map(stripRunDetails) }),
+    ...omitUndefined({ otherUnfinishedRuns: unfinished?.slice(1).map(stripRunDetails) }),
     ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
     inventory: fingerprint.inventory === previous?.fingerprint.inventory ? previous.inventory : await readInventory(store),
     problems: await tryReadProblems(store),
@@ -103,8 +103,8 @@ function tryReadProblems(store: StateStore): Promise<WebUiStoredData['problems']
   return readOpenProblems(store).then(knownValue, (error: unknown) => unknownValue(String(error)));
 }
 
-function tryListUnfinishedRuns(store: StateStore, maxCount?: number): Promise<readonly RunState[] | undefined> {
-  return listUnfinishedRuns(store, maxCount).catch((error: unknown) => {
+function tryListUnfinishedRuns(store: StateStore): Promise<readonly RunState[] | undefined> {
+  return listUnfinishedRuns(store).catch((error: unknown) => {
     // The page of a damaged run says what is wrong with it.
     if (error instanceof JournalDamagedError) return undefined;
     throw error;

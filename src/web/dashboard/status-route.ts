@@ -52,10 +52,10 @@ async function readFacts(store: StateStore, data: WebUiViewData): Promise<Dashbo
 }
 
 function listCurrentRuns(data: WebUiViewData): readonly RunState[] | undefined {
-  const { run, damaged, passedRuns } = data.stored;
-  if (damaged !== undefined || passedRuns === undefined) return undefined;
+  const { run, damaged, otherUnfinishedRuns } = data.stored;
+  if (damaged !== undefined || otherUnfinishedRuns === undefined) return undefined;
   // Nothing acts on a request to cancel while the service is inactive.
-  return [...(run === undefined ? [] : [run.state]), ...passedRuns].map((state) =>
+  return [...(run === undefined ? [] : [run.state]), ...otherUnfinishedRuns].map((state) =>
     data.isServiceActive ? state : markIfInterrupted({ ...state, cancelling: undefined }, isRunActive(state, data)),
   );
 }

@@ -10,7 +10,7 @@ import { dashboardStates, statesNeedingAttention, type DashboardState, type Dash
 
 /** A fact is `undefined` if it cannot be read. */
 export interface DashboardFacts {
-  /** The unfinished runs with the newest first, or else the latest run. */
+  /** The unfinished runs with the most urgent first, or else the latest run. */
   readonly runs: readonly RunState[] | undefined;
   readonly inventory: Inventory | undefined;
   readonly problems: readonly MachineProblem[] | undefined;
