@@ -16,7 +16,7 @@ import { runCli } from './cli/program.ts';
 import { createNotificationReceiverSet, type NotificationReceiverSet } from './cli/actions/loaded-receivers.ts';
 import { createNotRootError } from './cli/errors.ts';
 import { loadConfigFile } from './config/load.ts';
-import type { Config } from './config/schema.ts';
+import { configSchema, type Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { requesterPath } from './engine/lifecycle/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
@@ -80,7 +80,8 @@ const environment: CliEnvironment = {
     assertRoot();
     const { connect } = await import('./connect.ts');
     const caller = globals.caller ?? (environment.startedByTimer ? 'the timer' : await identifyInvokingUser(process.env));
-    return connect(globals, config, scope, await loadReceivers(config), {
+    const receivers = await loadReceivers(scope === 'records-without-secrets' ? configSchema.parse({}) : config);
+    return connect(globals, config, scope, receivers, {
       version,
       clock,
       stateFolder,

@@ -128,7 +128,7 @@ export interface WebUiProcessDependencies {
  * Says what a CLI command needs access to. With `cluster`, the Proxmox VE tools must work. With `records`, only the files that runs have
  * saved on this node are needed, so the command still works if a failed upgrade has broken those tools.
  */
-export type CliRequiredAccess = 'cluster' | 'records';
+export type CliRequiredAccess = 'cluster' | 'records' | 'records-without-secrets';
 
 export interface DemoOptions {
   readonly seed: number;

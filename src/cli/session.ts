@@ -64,6 +64,11 @@ export class CliSession {
     return this.#connect(await this.readConfigFile(), 'records');
   }
 
+  /** Connects for a frequent job that neither sends nor prints stored text, because reading the secrets may run a password manager. */
+  async connectWithoutSecrets(): Promise<CliActions> {
+    return this.#connect(await this.readConfigFile(), 'records-without-secrets');
+  }
+
   /**
    * Connects for a command that controls a run. If the configuration is invalid, the default settings are used, so that a run can still be
    * paused after a bad edit to the file.

@@ -930,6 +930,8 @@ test('reports what runs left on the local node even when Proxmox VE does not res
   assert.ok(needs.length >= 8);
   await runFakeCli(['check'], { environment: environment(checking()) });
   assert.equal(needs.at(-1), 'cluster');
+  await runFakeCli(['web', 'summarize'], { environment: environment({ ...actions, saveScheduleSummary: () => Promise.resolve() }) });
+  assert.equal(needs.at(-1), 'records-without-secrets');
 });
 
 test('hold rejects an invalid time, and passes on a valid reason and time', async () => {

@@ -51,7 +51,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .command('summarize', { hidden: true })
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
     .action(async () => {
-      const actions = await session.connectForRecords();
+      const actions = await session.connectWithoutSecrets();
       const schedules = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
       const problems = await actions.readOpenProblems();
       const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
