@@ -4,12 +4,12 @@ import { isScheduleStale, type ScheduleStatus } from './schedule-status.ts';
 
 /**
  * A hold makes a schedule stale too, and leaves no trace once it has ended. So a stale schedule counts only with a fault: a start that began
- * no run, or a machine that its last run left unpatched and whose problem is still open.
+ * no run, a postponed run, or a machine that its last run left unpatched and whose problem is still open.
  */
 export function isScheduleFailing(status: ScheduleStatus, problems: readonly MachineProblem[], nowMs: number): boolean {
   const { isOnHold, notStarted, missesWindow, lastRun } = status;
   if (isOnHold === true || !isScheduleStale(status, nowMs)) return false;
-  if (notStarted !== undefined || missesWindow === true || lastRun?.outcome === 'refused') return true;
+  if (notStarted !== undefined || missesWindow === true || lastRun?.outcome === 'refused' || lastRun?.outcome === 'postponed') return true;
   return (lastRun?.unpatched ?? []).some(
     ({ subject, preventsSuccess }) => preventsSuccess && problems.some(({ machine }) => machine === subject),
   );

@@ -156,6 +156,13 @@ test('a schedule that misses its window is failing, one on hold is not, and neit
   assert.deepEqual([startsMs, failingSchedules], [[], 1]);
 });
 
+test('a schedule whose runs are postponed is failing once it is stale', () => {
+  const lastRun = { run: '20261122-0400-3fa9', outcome: 'postponed', atMs: 1 } as const;
+  const schedules = [{ name: 'nightly', times: [], requiresApproval: false, staleAtMs: 5, lastRun }];
+  assert.equal(summarizeSchedules(schedules, [], false, 4).failingSchedules, 0);
+  assert.equal(summarizeSchedules(schedules, [], false, 6).failingSchedules, 1);
+});
+
 test('agrees with proxroll status about a broken guest and its repair', async (context) => {
   const site = await NightlySite.create(
     { 200: buildContainer('wiki', { pending: [securityFix] }) },
