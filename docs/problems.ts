@@ -59,7 +59,7 @@ ${sections(commonCodes).join('\n')}
 ${others(pveCheckExplanations).join('\n')}
 ## Checks for the upgrade to Proxmox VE 9
 
-Only \`proxroll check --release 9\` reports these.
+Only \`proxroll check --release\` reports these, for the nodes or for [a guest](guest-updates.md#upgrade-a-guest-to-debian-13).
 
 ${others(releaseCheckExplanations).join('\n')}
 ## Other pauses

@@ -64,6 +64,12 @@ export const proofCatalog = {
     variants: [['bookworm']],
     cost: { minutes: 9, cores: 0.75, memoryGib: 1.5 },
   },
+  'guest-release': {
+    usage: 'DEB',
+    summary: 'predicts what Debian 13 breaks in a guest with real applications, and upgrades a plain guest with the printed commands',
+    variants: [['trixie']],
+    cost: { minutes: 8, cores: 0.75, memoryGib: 2 },
+  },
   drain: {
     usage: 'DEB',
     summary: 'drains another node and then the local one, and powers each off and on, and purges the package during a drain',

@@ -147,6 +147,9 @@ async function downloadProofDependencies(
     case 'alertmanager':
       await (await import('./alertmanager/programs.ts')).unpackAlertingPackages('trixie');
       break;
+    case 'guest-release':
+      await (await import('./guest-release/site.ts')).downloadGuestPackages(tools);
+      break;
     case 'release-upgrade':
       await (await import('./maintenance/trixie-packages.ts')).downloadTrixiePackages(tools);
       break;

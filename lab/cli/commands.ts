@@ -16,6 +16,7 @@ import { proveGuests } from '../guests/prove.ts';
 import { proveLoaders } from '../loaders/prove.ts';
 import { proveMachines } from '../machines/prove.ts';
 import { proveDrain } from '../maintenance/prove-drain.ts';
+import { proveGuestRelease } from '../guest-release/prove.ts';
 import { proveReleaseUpgrade } from '../maintenance/prove-release-upgrade.ts';
 import { provePage } from '../page/prove.ts';
 import { proveSystems } from '../patching/other-systems.ts';
@@ -50,6 +51,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   machines: proveMachines,
   patching: provePatching,
   'release-upgrade': proveReleaseUpgrade,
+  'guest-release': proveGuestRelease,
   drain: proveDrain,
   routers: proveRouters,
   'bad-updates': proveBadUpdates,

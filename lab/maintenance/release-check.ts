@@ -10,7 +10,8 @@ const checkCommand = 'proxroll check --release 9';
 
 const stepSchema = z.object({ where: z.string(), description: z.string(), command: z.string() });
 const nodeUpgradeSchema = z.object({ node: z.string(), steps: z.array(stepSchema) });
-const resultSchema = z.object({ blocked: z.boolean(), findings: z.array(z.unknown()), sequence: z.array(nodeUpgradeSchema) });
+const findingSchema = z.object({ check: z.string(), severity: z.string(), headline: z.string(), evidence: z.string(), advice: z.string() });
+const resultSchema = z.object({ blocked: z.boolean(), findings: z.array(findingSchema), sequence: z.array(nodeUpgradeSchema) });
 
 export type UpgradeStep = z.infer<typeof stepSchema>;
 export type NodeUpgrade = z.infer<typeof nodeUpgradeSchema>;
@@ -62,16 +63,15 @@ async function verifyIncompleteOutputBlocks(cluster: LabCluster): Promise<Verdic
   ]);
 }
 
-async function runJsonCheck(cluster: LabCluster): Promise<z.infer<typeof resultSchema> & { readonly exitCode: number }> {
-  const { exitCode, stdout, stderr } = await cluster.ssh.try(
-    getFirstNodeAddress(cluster),
-    `${checkCommand} --json`,
-    operatorCommandTimeoutMs,
-  );
+export async function runJsonCheck(
+  cluster: LabCluster,
+  command = checkCommand,
+): Promise<z.infer<typeof resultSchema> & { readonly exitCode: number }> {
+  const { exitCode, stdout, stderr } = await cluster.ssh.try(getFirstNodeAddress(cluster), `${command} --json`, operatorCommandTimeoutMs);
   try {
     return { ...resultSchema.parse(JSON.parse(stdout)), exitCode };
   } catch (error) {
-    throw new Error(`the output of ${checkCommand} --json cannot be read: ${stdout}${stderr}`, { cause: error });
+    throw new Error(`the output of ${command} --json cannot be read: ${stdout}${stderr}`, { cause: error });
   }
 }
 
@@ -83,7 +83,7 @@ async function readChecksums(cluster: LabCluster): Promise<readonly string[]> {
 }
 
 /** A command must appear unchanged, because indenting or wrapping it would break a here-document when it is pasted. */
-function findUnprintedCommands(text: string, sequence: readonly NodeUpgrade[]): readonly string[] {
+export function findUnprintedCommands(text: string, sequence: readonly NodeUpgrade[]): readonly string[] {
   let position = 0;
   return sequence
     .flatMap(({ steps }) => steps)

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import type { PackageLayer } from '../applications/layers.ts';
 import { run } from '../command.ts';
 import { findDebianMirror, prepareBaseFileSystem } from '../rootfs.ts';
 import { cacheFolder, exists, hashOf, keep, type LabTools } from '../tools.ts';
@@ -9,10 +10,14 @@ import { cacheFolder, exists, hashOf, keep, type LabTools } from '../tools.ts';
 /** The base system has no recommended packages either. Its apt skips those that the lab's repository does not offer. */
 const downloadArguments = ['--download-only', '--yes', '--no-install-recommends', 'dist-upgrade'];
 
-/** Returns the cached folder with the unmodified .deb files. The first call needs network access. */
-export async function downloadTrixiePackages(tools: LabTools): Promise<string> {
+/**
+ * Returns the cached folder with the unmodified .deb files. The first call needs network access.
+ *
+ * @param layer Applications on top of the base system, whose upgrades are downloaded too.
+ */
+export async function downloadTrixiePackages(tools: LabTools, layer?: PackageLayer): Promise<string> {
   const base = await prepareBaseFileSystem('bookworm', tools);
-  const folder = join(cacheFolder, `upgrade-trixie-${hashOf([basename(base), ...downloadArguments])}`);
+  const folder = join(cacheFolder, `upgrade-trixie-${hashOf([basename(layer?.folder ?? base), ...downloadArguments])}`);
   if (await exists(folder)) return folder;
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
   const scratch = join(fresh, 'apt');
@@ -24,7 +29,7 @@ export async function downloadTrixiePackages(tools: LabTools): Promise<string> {
     'Dir::Etc::SourceParts': '-',
     'Dir::Etc::PreferencesParts': '-',
     'Dir::State::Lists': join(scratch, 'lists'),
-    'Dir::State::status': join(base, 'var/lib/dpkg/status'),
+    'Dir::State::status': join(layer?.files ?? base, 'var/lib/dpkg/status'),
     'Dir::State::extended_states': join(scratch, 'extended_states'),
     'Dir::Cache': scratch,
     'Dir::Cache::archives': fresh,

@@ -74,6 +74,14 @@ export class LabAptRepository {
     await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
   }
 
+  /** Builds a package and offers it in a third party's source, at `/vendor`. */
+  async addToVendor(spec: DebianPackage): Promise<void> {
+    const pool = join(this.folder, 'vendor', this.#pool);
+    await mkdir(pool, { recursive: true });
+    await buildDebArchive(spec, pool, join(this.folder, 'build'));
+    await this.#writeIndex(join(this.folder, 'vendor'), 'main', 'Vendor');
+  }
+
   /** Adds existing .deb files and rewrites the index. */
   async take(...archives: readonly string[]): Promise<void> {
     for (const archive of archives) await cp(archive, join(this.folder, 'debian/pve', this.#pool, basename(archive)));

@@ -7,6 +7,7 @@ import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import type { QueryResult } from '../model/query-result.ts';
+import type { GuestReleaseAssessment } from '../stages/guests/release-upgrade/assess.ts';
 import type { ReleaseAssessment } from '../stages/pve/release-upgrade/assess.ts';
 import type { MissedStart, ScheduleStatus } from '../model/run/schedule-status.ts';
 import type { Finding } from '../model/run/finding.ts';
@@ -143,6 +144,8 @@ export interface CliActions {
   checkReboots(checked: PlanResult): Promise<RebootReadiness | undefined>;
   /** Checks whether the cluster is ready for the next major release, and lists the commands for the upgrade. */
   checkRelease(): Promise<ReleaseAssessment>;
+  /** Checks whether one guest is ready for the next Debian release, and lists the commands for the upgrade. */
+  checkGuestRelease(target: string): Promise<GuestReleaseAssessment>;
   /**
    * Builds a plan and saves it, so that it can be approved and compared later. The maintenance windows are not checked, because the
    * plan may be executed at another time.

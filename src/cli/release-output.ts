@@ -6,6 +6,7 @@ import { wrapText, wrapWithIndent } from '../report/terminal/text-layout.ts';
 import type { NodeReleasePlan, ReleaseAssessment } from '../stages/pve/release-upgrade/assess.ts';
 import { newRelease, releaseCheckCommand } from '../model/cluster/supported-upgrade.ts';
 import { interruptedUpgradeRepair } from '../stages/pve/release-upgrade/steps.ts';
+import type { GuestReleaseAssessment } from '../stages/guests/release-upgrade/assess.ts';
 
 const product = `Proxmox VE ${newRelease.pveMajor}`;
 
@@ -36,6 +37,31 @@ export function formatReleaseAssessment({ blocked, findings, sequence }: Release
       ? [paragraph(precautions), `If a power failure interrupts the upgrade, run on that node: ${interruptedUpgradeRepair}`]
       : []),
     ...sequence.filter(({ steps }) => steps.length > 0).map((plan) => formatNodePlan(plan, options)),
+  ].join('\n\n');
+}
+
+export function formatGuestReleaseAssessment(
+  { blocked, findings, sequence: [plan] }: GuestReleaseAssessment,
+  options: TextOutputOptions,
+): string {
+  const debian = `Debian ${newRelease.debianMajor}`;
+  const isDone = plan.phase === 'done';
+  const state = `${plan.node} ${isDone ? 'runs' : 'can be upgraded to'} ${debian}`;
+  const withRepairs = `${state}, but needs repairs${isDone ? '' : ' afterwards'}`;
+  const ready = findings.some(({ check }) => check === 'release-applications') ? withRepairs : state;
+  const notes = [
+    ...(findings.length > 0 && plan.phase !== 'unknown' ? ['Make each fix inside the guest, unless it names a node.'] : []),
+    ...(blocked && plan.phase === 'not-started' ? ['Then repeat this check to get the commands for the upgrade.'] : []),
+    ...(plan.steps.length > 0
+      ? [
+          'Run the commands as root, one at a time, and stop if one fails. Those for the guest interrupt its services, and do nothing on a node.',
+        ]
+      : []),
+  ];
+  return [
+    formatFindings(findings, options, ready, isDone ? withRepairs : `Not ready for ${debian}`).trimEnd(),
+    ...(notes.length > 0 ? [wrapText(notes.join(' '), options.width).join('\n')] : []),
+    ...(plan.steps.length > 0 ? [formatNodePlan(plan, options)] : []),
   ].join('\n\n');
 }
 

@@ -8,6 +8,7 @@ const readingRuns = 'Reading the stored runs';
 const activityByAction = {
   check: inspecting,
   checkRelease: inspecting,
+  checkGuestRelease: 'Inspecting the guest and trying the new repositories',
   observe: inspecting,
   planRollback: 'Planning the rollback',
   plan: 'Inspecting the machines and planning',

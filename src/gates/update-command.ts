@@ -54,3 +54,8 @@ export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateC
   if (refusal === undefined) return { kind: 'failed', why: exit };
   return { kind: end.output?.at(-1) === partialLine ? 'partial' : 'declined', why: `${exit}: ${refusal}` };
 }
+
+/** Recognises the two messages with which the community scripts refuse Debian 12. Source: `check_container_os_guard` in their build.func. */
+export function asksForDebian13(output: readonly string[]): boolean {
+  return output.some((line) => /debian 12 does not match the recommended debian 13|upgrade your LXC to Debian Trixie/i.test(line));
+}

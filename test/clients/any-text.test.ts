@@ -135,6 +135,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   containerFactsQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],
   guestSnapshotStateQuery: () => ['pve1', guest],
+  containerFeaturesQuery: () => ['pve1', 120],
   mountOptionsQuery: () => ['pve1', 120],
   snapshotSupportQuery: () => ['pve1', guest],
   deviceRolesQuery: () => ['0'],

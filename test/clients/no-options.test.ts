@@ -255,6 +255,7 @@ const wordless = new Set([
     'processCommandLineQuery',
     'guestBackupsQuery',
     'mountOptionsQuery',
+    'containerFeaturesQuery',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
     'snapshotSupportQuery',

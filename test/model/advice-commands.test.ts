@@ -35,7 +35,7 @@ const loggedAdvice = distinct(
 
 /** Every plain word that a command in the source contains. An English word in a command means that its end was not found. */
 const commandWords = toSet(
-  'warning',
+  'cd warning',
   'agent ahosts all apply approve autoremove bundle cancel certificates changes check chrony clean clear config corosync create delnode',
   'delsnapshot demo deploy detail devices disable disabled do done drain dump edit enable err exec explain exporters format free generate',
   'get grep guests heal health help history hold ignored in info init install kernel key list loans logs lvmthin makestep mds metrics',

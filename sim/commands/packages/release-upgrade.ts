@@ -63,6 +63,14 @@ export function simulateAptTrial(process: SimProcess): number {
   process.out(`${upgrades.length} upgraded, 0 newly installed, ${apt.removals.length} to remove and 0 not upgraded.`);
   process.out(...apt.removals.map((name) => `Remv ${name} [${apt.installed.get(name) ?? '0'}]`));
   process.out(...upgrades.map(([name, to]) => `Inst ${name} [${apt.installed.get(name) ?? '0'}] (${to} stable [amd64])`));
+  if (process.argv.includes('with-sizes'))
+    process.out('Need to get 180 MB of archives.', 'After this operation, 352 MB of additional disk space will be used.');
+  return 0;
+}
+
+/** A world gives a guest applications with the file `/release-survey`, which has the lines that the script would print. */
+export function printReleaseSurvey(process: SimProcess): number {
+  process.write(`${process.node.files.get('/release-survey') ?? ''}architecture\tamd64\nend\n`);
   return 0;
 }
 

@@ -27,7 +27,8 @@ import { loadedFilesScript, serviceFilesScript } from '../../../src/clients/linu
 import { printLoadedFiles, printServiceFiles } from './loaded-code.ts';
 import { printChangelog } from '../packages/changelog.ts';
 import { aptTrialScript } from '../../../src/stages/pve/clients/release-upgrade/apt-trial.ts';
-import { simulateAptTrial } from '../packages/release-upgrade.ts';
+import { releaseSurveyScript } from '../../../src/stages/guests/clients/release-survey.ts';
+import { printReleaseSurvey, simulateAptTrial } from '../packages/release-upgrade.ts';
 import { printHookFiles, simulateHookSupervisor } from './hook.ts';
 import { hookSupervisorScript, readHookFilesScript } from '../../../src/clients/linux/hook-unit.ts';
 import { escapeDollarSignsForSystemd } from '../../../src/clients/linux/sandbox.ts';
@@ -55,6 +56,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
+  if (flag === '-c' && script === releaseSurveyScript) return printReleaseSurvey(process);
   if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);
   if (flag === '-c' && script === deviceRolesScript) return printDeviceRoles(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);

@@ -54,6 +54,7 @@ import type { CliActions } from '../interfaces.ts';
 import { readServiceActivity } from '../service-activity.ts';
 import { Exit } from '../exit-codes.ts';
 import { remindOfDrainedNode } from './drain-reminder.ts';
+import { checkGuestReleaseUpgrade } from './check-guest-release.ts';
 import { checkReleaseUpgrade } from './check-release.ts';
 import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
@@ -158,6 +159,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     checkReboots: async (checked) =>
       'run' in (await buildPreflightCheckScope(runtime, [])) ? undefined : assessRebootReadiness(checked, forSchedule().config),
     checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
+    checkGuestRelease: async (target) => checkGuestReleaseUpgrade(runtime, target, await findBlockingRun(actions), globals.configFile),
     plan: async ({
       nodes,
       schedule,

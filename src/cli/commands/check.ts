@@ -5,11 +5,12 @@ import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
 import { sortFindingsBySeverity, formatFindings, formatRebootVerdict } from '../../report/plan/findings.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
-import { newRelease, oldRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
+import { formatGuestReleaseCheck, newRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';
 import { addScheduleOption, addAcceptOption, addTargetsArgument } from '../options.ts';
-import { formatReleaseAssessment } from '../release-output.ts';
+import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
+import { formatGuestReleaseAssessment, formatReleaseAssessment } from '../release-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import { assertAcceptedIdsExist } from '../acceptances.ts';
@@ -31,7 +32,7 @@ export function addCheckCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the findings as JSON')
     .option(
       '--release <number>',
-      `check whether the cluster is ready for Proxmox VE ${newRelease.pveMajor}, and print the commands for the upgrade`,
+      `check whether the cluster is ready for Proxmox VE ${newRelease.pveMajor}, or one guest for Debian ${newRelease.debianMajor}, and print the commands for the upgrade`,
       parseRelease,
     );
   addAcceptOption(
@@ -40,8 +41,9 @@ export function addCheckCommand(program: Command, session: CliSession): void {
   );
   command.action(async (targets: readonly string[], options: CheckOptions) => {
     const { json, release, accept, schedule } = options;
+    if (release === newRelease.debianMajor) return checkGuestRelease(session, targets, options);
     if (release !== undefined && (targets.length > 0 || schedule !== undefined))
-      throw new CommandRefusedError('--release checks the whole cluster, so it takes no targets', '', releaseCheckCommand);
+      throw new CommandRefusedError(`--release ${release} checks the whole cluster, so it takes no targets`, '', releaseUsage);
     if (release !== undefined) return checkRelease(session, options);
     session.setRunScope(omitUndefined({ accept, schedule }), targets);
     const actions = await session.connect();
@@ -76,23 +78,35 @@ function coversMoreThanNodes({ guests, machines, certificates, exporters }: Conf
   return [listSelectingKeys({ guests }), machines, certificates, exporters].some((entries) => Object.keys(entries).length > 0);
 }
 
+const releaseUsage = `for the nodes: ${releaseCheckCommand}; for a guest: ${formatGuestReleaseCheck('GUEST')}`;
+
 function parseRelease(text: string): number {
-  if (text !== `${newRelease.pveMajor}`)
-    throw new InvalidArgumentError(
-      `Only the upgrade from Proxmox VE ${oldRelease.pveMajor} to ${newRelease.pveMajor} is supported: ${releaseCheckCommand}`,
-    );
-  return newRelease.pveMajor;
+  const { pveMajor, debianMajor } = newRelease;
+  if (text === `${pveMajor}` || text === `${debianMajor}`) return Number(text);
+  throw new InvalidArgumentError(`Only the upgrades to Proxmox VE ${pveMajor} and Debian ${debianMajor} are supported; ${releaseUsage}`);
 }
 
-async function checkRelease(session: CliSession, { json, accept = [] }: CheckOptions): Promise<void> {
-  session.setRunScope({ accept });
+async function checkGuestRelease(session: CliSession, [target, ...others]: readonly string[], options: CheckOptions): Promise<void> {
+  if (target === undefined || others.length > 0 || options.schedule !== undefined)
+    throw new CommandRefusedError(`--release ${newRelease.debianMajor} checks exactly one guest`, '', releaseUsage);
+  session.setRunScope({ accept: options.accept ?? [] });
+  const assessment = await (await session.connect()).checkGuestRelease(target);
+  printAssessment(session, assessment, formatGuestReleaseAssessment(assessment, session.textOptions()), options);
+}
+
+async function checkRelease(session: CliSession, options: CheckOptions): Promise<void> {
+  session.setRunScope({ accept: options.accept ?? [] });
   const actions = await session.connect();
   session.printNotice('Running pve8to9 and trying the new repositories on the remaining nodes. This can take several minutes …');
   const assessment = await actions.checkRelease();
+  printAssessment(session, assessment, formatReleaseAssessment(assessment, session.textOptions()), options);
+}
+
+function printAssessment(session: CliSession, assessment: ReleaseAssessment, text: string, { json, accept = [] }: CheckOptions): void {
   const { blocked, findings, sequence } = assessment;
   // An id that matches nothing is not an error, because the printed commands repeat the ids after their nodes have been upgraded.
   for (const id of accept) if (!findings.some((finding) => finding.id === id)) session.printNotice(`No current finding has the id ${id}.`);
   if (json) session.printJson(checkOutput, { blocked, findings: sortFindingsBySeverity(findings), sequence });
-  else session.print(formatReleaseAssessment(assessment, session.textOptions()));
+  else session.print(text);
   session.exit = blocked ? Exit.blocked : Exit.ok;
 }

@@ -22,13 +22,13 @@ const checkFields: Fields<CheckResult> = { blocked: [boolean, 'True if a finding
 type NodeUpgrade = ReleaseAssessment['sequence'][number];
 
 const upgradeStep = object<NodeUpgrade['steps'][number]>({
-  where: [text, 'The node on which to type the command, as root.', { as: 'node' }],
+  where: [text, 'The node or guest on which to type the command, as root.', { as: 'node' }],
   description: [text, 'What the command does.'],
   command: [text, 'One shell command.'],
 });
 
 const nodeUpgrade = object<NodeUpgrade>({
-  node: [text, "The node's name."],
+  node: [text, "The node's name, or the guest's title."],
   phase: [
     oneOf('not-started', 'drained', 'sources-switched', 'upgrading', 'upgraded', 'rebooted', 'done', 'unknown'),
     'How far its upgrade has got.',
@@ -47,7 +47,7 @@ export const checkOutput = named(
       optional(boolean),
       'Whether the nodes could reboot. It is missing during a run, and if the plan already reboots all that it may.',
     ],
-    sequence: [optional(list(nodeUpgrade)), 'With `--release`: the nodes that remain, in their order.'],
+    sequence: [optional(list(nodeUpgrade)), 'With `--release`: the nodes that remain, in their order, or the one guest.'],
   }),
 );
 

@@ -20,6 +20,10 @@ function stripAbiVersion(name: string): string | undefined {
   return [stem.replace(/-\d[\d.]*$/, ''), ...suffixes].join(' ');
 }
 
+export function isVersionedLibrary(name: string): boolean {
+  return stripAbiVersion(name) !== undefined;
+}
+
 /** Returns the newly installed package whose name differs from that of the removed library only in its ABI version. */
 export function findLibrarySuccessor(removed: string, { changes }: Upgrade): string | undefined {
   const library = stripAbiVersion(removed);

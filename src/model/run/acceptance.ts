@@ -28,6 +28,9 @@ export type AcceptableFindingKind =
   | 'pve8to9'
   | 'repository'
   | 'held-packages'
+  | 'removed-packages'
+  | 'application'
+  | 'nesting'
   | 'unpinned-interfaces'
   | 'renamed-interface'
   | 'old-kernel';

@@ -8,12 +8,13 @@ import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { formatDrainNote, formatUpdateCounts, listStatusLabels } from './overview.ts';
+import { formatDrainNote, formatUpdateCounts, hasGuidedUpgrade, listStatusLabels } from './overview.ts';
 import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/cluster/kernel-pin.ts';
 import { formatWithholding } from '../../model/packages/rejection-text.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
+import { formatGuestReleaseCheck } from '../../model/cluster/supported-upgrade.ts';
 
 /** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
 export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: TextOutputOptions): string {
@@ -67,6 +68,7 @@ function listFacts({
           ? `ended ${formatSupportEnd(release ?? {})}`
           : `until ${supportEndsOn}`,
     ],
+    ['Debian 13', hasGuidedUpgrade(row) ? formatGuestReleaseCheck(row.vmid ?? 'GUEST') : ''],
     ['updates', counts === undefined ? 'unknown' : counts.pending === 0 ? 'none' : formatUpdateCounts(counts)],
     ['restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
     ['kernel', kernelPin === undefined ? '' : `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],

@@ -1,6 +1,6 @@
 /** Formats the inventory for the terminal: a summary, and a table with one row per machine. */
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { isUnscheduled, type Inventory } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, type Inventory, type InventoryRow } from '../../model/inventory/inventory.ts';
 import {
   assessInventory,
   isWatched,
@@ -26,6 +26,7 @@ import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { getProblemLabel } from '../status/open-problems.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
+import { formatGuestReleaseCheck, oldRelease } from '../../model/cluster/supported-upgrade.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
@@ -76,8 +77,15 @@ export function formatInventoryOverview(
       ? wrapWithIndent('', '"+N?" counts updates whose vendor does not say whether they fix vulnerabilities.', width)
       : []),
     'List the packages of one machine: proxroll updates NAME',
+    ...(inventory.rows.some(hasGuidedUpgrade)
+      ? wrapWithIndent('', `Prepare a guest for Debian 13: ${formatGuestReleaseCheck('GUEST')}`, width)
+      : []),
     '',
   ].join('\n');
+}
+
+export function hasGuidedUpgrade({ kind, enrolled, release }: InventoryRow): boolean {
+  return kind === 'guest' && enrolled && release?.name.startsWith(`Debian GNU/Linux ${oldRelease.debianMajor} `) === true;
 }
 
 function formatSummary(

@@ -9,7 +9,7 @@ import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } fro
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { judgeUpdateCommand } from '../../../gates/update-command.ts';
+import { asksForDebian13, judgeUpdateCommand } from '../../../gates/update-command.ts';
 import { emptyPackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -39,6 +39,7 @@ import { defineMachineStep, getListRecordedBeforePatching } from './define-step.
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../model/packages/approved-versions.ts';
 import { findMachinePlan } from '../../../engine/machines/turn-updates.ts';
+import { formatGuestReleaseCheck } from '../../../model/cluster/supported-upgrade.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -201,7 +202,11 @@ async function reportEndedJob(
     ? `see ${log} and fix the cause, then: proxroll ${formatCommandWithScope('run', context.state())}`
     : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') return reportFailure(step, `${verdict.why}; ${output}`, advice, context);
-  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, advice, context);
+  const remedy =
+    step.guest !== undefined && asksForDebian13(job.output)
+      ? `it needs Debian 13; to prepare that upgrade: ${formatGuestReleaseCheck(step.guest.vmid)}`
+      : advice;
+  await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
   return { yes: true, detail: verdict.kind };
 }
 

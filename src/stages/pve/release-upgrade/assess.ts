@@ -63,7 +63,7 @@ export function assessReleaseUpgrade(input: ReleaseAssessmentInput): ReleaseAsse
   );
   const nodeFindings = mergeProblemsOfNodes(remaining.map(([node, facts]) => ({ node, problems: listProblems(node, facts, input) })));
   const findings = [...input.runFindings, ...nodeFindings, ...gateFindings, ...proofFindings].map((finding) =>
-    applyAcceptance(finding, acceptedIds),
+    applyAcceptance(finding, acceptedIds, releaseCheckCommand),
   );
   const blocked = findings.some(isBlockingFinding);
   const isRebootBlocked = findings.some((finding) => isBlockingFinding(finding) && !preUpgradeChecks.includes(finding.check));
@@ -112,9 +112,9 @@ function listProblems(
 }
 
 /** An acceptance is not stored. It applies to this check, and the printed commands pass it on. */
-function applyAcceptance(finding: Finding, acceptedIds: readonly string[]): Finding {
+export function applyAcceptance(finding: Finding, acceptedIds: readonly string[], checkCommand: string): Finding {
   const id = getAcceptanceId(finding);
   if (id === undefined) return finding;
   if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: `accepted; otherwise: ${finding.advice}` };
-  return { ...finding, id, advice: `${finding.advice}; or accept this finding: add --accept ${id} to ${releaseCheckCommand}` };
+  return { ...finding, id, advice: `${finding.advice}; or accept this finding: add --accept ${id} to ${checkCommand}` };
 }

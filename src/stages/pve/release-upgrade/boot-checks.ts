@@ -72,7 +72,9 @@ function checkInterfaceKeepsName({ name, isPinned, nextName = name, candidateNam
   ];
 }
 
-function checkRenamedSysctlConf({ renamedSysctlKeys: keys }: FactsBeforeReboot): readonly ReleaseProblem[] {
+export function checkRenamedSysctlConf({
+  renamedSysctlKeys: keys,
+}: Pick<FactsBeforeReboot, 'renamedSysctlKeys'>): readonly ReleaseProblem[] {
   if (!keys.known) return [buildUnknownProblem('release-sysctl', 'cannot read /etc/sysctl.conf.dpkg-bak', keys.why)];
   if (keys.value.length === 0) return [];
   return [

@@ -1,4 +1,4 @@
-/** Explains the findings of `proxroll check --release 9`. */
+/** Explains the findings of `proxroll check --release`, for nodes and guests. */
 import type { ProblemCodeExplanation } from '../../../model/run/finding.ts';
 
 export const releaseCheckExplanations = {
@@ -9,7 +9,7 @@ export const releaseCheckExplanations = {
   },
   'release-version': {
     means:
-      'A node cannot be upgraded yet: it lacks updates of Proxmox VE 8.4, it has `patch: false` under `nodes`, or its state is unknown.',
+      'A node cannot be upgraded yet: it lacks updates of Proxmox VE 8.4, it has `patch: false` under `nodes`, or its state is unknown. A guest cannot be inspected, or does not run plain Debian 12.',
     fix: 'Install the updates with `proxroll run`. While the nodes run different releases, drain the node and use `apt-get dist-upgrade` instead.',
   },
   'release-ceph': {
@@ -22,11 +22,12 @@ export const releaseCheckExplanations = {
     more: 'proxroll tries the new repositories in a temporary directory. It keeps mirrors, options and components, disables backports, and renames `pvetest`, `ceph-quincy` and `ceph-reef`. It changes a third-party entry only if its suite is `bookworm`.',
   },
   'release-packages': {
-    means: 'The simulated upgrade fails, removes packages, leaves some behind, or does not reach Proxmox VE 9.',
+    means: 'The simulated upgrade fails, removes packages, leaves some behind, or does not reach the new release.',
     fix: 'Add the missing repository, release held packages with `apt-mark unhold`, and remove pins and `linux-image-amd64`.',
   },
   'release-space': {
-    means: 'The root file system has less than the 5 GB that the upgrade requires, or the 10 GB that are recommended.',
+    means:
+      'The root file system of a node has less than the 5 GB that the upgrade requires, or the 10 GB that are recommended. A guest needs what apt announces, and 300 MB more.',
     fix: 'Free up space, for example with `apt-get clean` and `apt autoremove`.',
   },
   'release-sysctl': {
@@ -35,13 +36,25 @@ export const releaseCheckExplanations = {
   },
   'release-interfaces': {
     means: 'A network interface in `/etc/network/interfaces` may get another name from the new kernel or systemd.',
-    fix: 'Pin the names on Proxmox VE 8 with `pve-network-interface-pinning generate`, and reboot. If you have console access, you can accept the finding instead.',
+    fix: 'Pin the names on Proxmox VE 8 with `pve-network-interface-pinning generate`, and reboot. In a VM, use a `.link` file. If you have console access, you can accept the finding instead.',
     more: "After the upgrade, proxroll asks the new udev for each name. It cannot foresee changes that come from the new kernel's drivers.",
   },
   'release-unfinished': {
-    means: 'The upgrade of a node is still running, or was interrupted.',
-    fix: 'Do not reboot the node. Finish the upgrade with the commands that `proxroll check --release 9` prints.',
+    means: 'The upgrade of a node or guest is still running, or was interrupted.',
+    fix: 'Do not reboot it. Repeat the check, and finish the upgrade with the commands that it prints.',
     more: 'If proxroll itself does not start after a power failure, run `dpkg --configure -a; apt-get -f install` on its node first.',
+  },
+  'release-host': {
+    means:
+      'A guest can have neither a snapshot nor a complete backup, a node is too old to start a container with Debian 13, or the container lacks the feature `nesting`.',
+    fix: 'Add a storage for backups, patch the node, or turn nesting on and restart the container.',
+    more: 'A node needs pve-container 5.3.1 on Proxmox VE 8, or 6.0.10 on 9. You can accept the finding for a node that the container never moves to.',
+  },
+  'release-applications': {
+    means:
+      "Something in a guest depends on Debian 12's Python, PHP or PostgreSQL, or needs preparation according to Debian's release notes.",
+    fix: 'Make the repair that the finding describes, inside the guest. After the upgrade, the same check lists those that remain.',
+    more: 'Virtual environments are searched eight levels deep, on the file systems of `/`, `/opt`, `/srv`, `/home`, `/var` and `/usr/local`. If PostgreSQL 17 has created an empty cluster of the same name, drop that before you move the data.',
   },
   'release-boot': {
     means: 'An upgraded node would not boot the new kernel, or has new versions of configuration files that you had changed.',

@@ -9,24 +9,18 @@ import type { HostFacts, KernelFacts, RepositoryFacts } from '../../../model/clu
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { aptSourceFilesQuery, type AptSourceFile } from '../clients/release-upgrade/apt-sources.ts';
-import { aptTrialQuery, type AptTrialResult, type RepositoryFailure } from '../clients/release-upgrade/apt-trial.ts';
 import {
   nextBootInterfaceNameQuery,
   physicalInterfaceNamesQuery,
   pinnedInterfaceNamesQuery,
 } from '../clients/release-upgrade/interface-names.ts';
 import { pve8to9Query, type Pve8to9Message } from '../clients/release-upgrade/pve8to9.ts';
-import {
-  rejectedKeysQuery,
-  rejectedSignaturesQuery,
-  type RejectedSignature,
-  thirdPartyKeyringsQuery,
-} from '../clients/release-upgrade/signing-keys.ts';
 import { renamedSysctlConfKeysQuery, sysctlConfKeysQuery } from '../clients/release-upgrade/sysctl.ts';
 import { tryQueries, tryRead } from '../discovery/try-read.ts';
 import { determineReleasePhase, isBeforeUpgrade, type ReleasePhase, type ReleasePhaseInput } from './phase.ts';
-import { newRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
+import { releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { areSourcesSwitched, translateSources, type TranslatedSourceFile } from './source-translation.ts';
+import { tryNewSources, type SourceTrial } from './source-trial.ts';
 
 export interface NodeReleaseFacts {
   readonly node: string;
@@ -46,21 +40,9 @@ export interface NodeReleaseFacts {
   readonly beforeReboot?: FactsBeforeReboot;
 }
 
-export interface FactsBeforeUpgrade {
-  readonly trial: QueryResult<AptTrialResult>;
-  /** The third-party repositories that failed with the new suite. They are disabled in `sources` and in the trial. */
-  readonly unavailable: readonly RepositoryFailure[];
-  readonly keyrings: readonly KeyringFacts[];
-  /** This is read only if the node has third-party repositories. */
-  readonly rejectedSignatures?: QueryResult<readonly RejectedSignature[]>;
+export interface FactsBeforeUpgrade extends Omit<SourceTrial, 'sources'> {
   readonly sysctlKeys: QueryResult<readonly string[]>;
   readonly interfaces: QueryResult<readonly PhysicalInterface[]>;
-}
-
-export interface KeyringFacts {
-  /** The keyring, or the source file that contains the key. */
-  readonly path: string;
-  readonly rejectedKeys: QueryResult<readonly string[]>;
 }
 
 export interface FactsBeforeReboot {
@@ -134,52 +116,13 @@ async function inspectBeforeUpgrade(
   files: readonly AptSourceFile[],
   known: readonly RepositoryFacts[],
 ): Promise<Required<Pick<NodeReleaseFacts, 'sources' | 'beforeUpgrade'>>> {
-  let sources = translateSources(files, known);
-  let trial = await tryQuery(target, aptTrialQuery(sources));
-  const unavailable = trial.known ? listUnavailableThirdParties(sources, trial.value.failures) : [];
-  if (unavailable.length > 0) {
-    const uris = unavailable.map(({ uri }) => uri);
-    sources = translateSources(files, known, uris);
-    trial = await tryQuery(target, aptTrialQuery(sources));
-  }
-  const hasThirdParties = sources.some(({ entries }) => entries.some(({ isThirdParty }) => isThirdParty));
+  const { sources, ...trial } = await tryNewSources(target, files, known);
   const beforeUpgrade = {
-    trial,
-    unavailable,
-    keyrings: await inspectThirdPartyKeyrings(target, sources),
-    ...(hasThirdParties ? { rejectedSignatures: await tryQuery(target, rejectedSignaturesQuery) } : {}),
+    ...trial,
     sysctlKeys: await tryQuery(target, sysctlConfKeysQuery),
     interfaces: await readPhysicalInterfaces(target, host),
   };
   return { sources, beforeUpgrade };
-}
-
-/** Selects the failures of third-party repositories whose suite the translation has changed. */
-function listUnavailableThirdParties(
-  sources: readonly TranslatedSourceFile[],
-  failures: readonly RepositoryFailure[],
-): readonly RepositoryFailure[] {
-  const changedUris = sources.flatMap(({ entries, edits }) =>
-    entries
-      .filter((entry) => entry.isThirdParty && edits.some(({ firstLine }) => firstLine >= entry.firstLine && firstLine <= entry.lastLine))
-      .flatMap(({ uris }) => uris),
-  );
-  return failures.filter(({ uri, suite }) => suite === newRelease.codename && changedUris.includes(uri));
-}
-
-async function inspectThirdPartyKeyrings(target: HostShell, sources: readonly TranslatedSourceFile[]): Promise<readonly KeyringFacts[]> {
-  const entries = sources.flatMap((file) => file.entries).filter(({ isThirdParty }) => isThirdParty);
-  const paths = new Set(entries.flatMap(({ signedBy }) => signedBy.filter((word) => /^\/[\w./@+:-]+$/.test(word))));
-  const keyrings: KeyringFacts[] = [];
-  if (entries.some(({ signedBy, embeddedKey }) => signedBy.length === 0 && embeddedKey === undefined)) {
-    const shared = await tryQuery(target, thirdPartyKeyringsQuery);
-    if (shared.known) for (const path of shared.value) paths.add(path);
-    else keyrings.push({ path: '/etc/apt/trusted.gpg.d', rejectedKeys: shared });
-  }
-  for (const path of paths) keyrings.push({ path, rejectedKeys: await tryQuery(target, rejectedKeysQuery({ path })) });
-  for (const { path, embeddedKey: armoured } of entries)
-    if (armoured !== undefined) keyrings.push({ path, rejectedKeys: await tryQuery(target, rejectedKeysQuery({ armoured })) });
-  return keyrings;
 }
 
 async function readPhysicalInterfaces(

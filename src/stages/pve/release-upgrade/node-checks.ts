@@ -12,6 +12,7 @@ import type { FactsBeforeUpgrade, NodeReleaseFacts } from './inspect-node.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { newRelease, releaseCheckCommand, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { checkSimulatedUpgrade, checkSources } from './source-checks.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
 
 /** @param ceph The cluster's own Ceph, if it has one. */
 export function listReleaseProblems(
@@ -27,7 +28,7 @@ export function listReleaseProblems(
           ...checkPatchLevel(node),
           ...(ceph === undefined ? [] : checkCephRelease(node, ceph)),
           ...checkFreeSpace(node),
-          ...checkHolds(node),
+          ...checkHolds(node.host.aptHolds),
           ...checkSysctlConf(beforeUpgrade),
           ...checkInterfacesArePinned(beforeUpgrade),
           ...checkSources(node, beforeUpgrade),
@@ -115,7 +116,7 @@ function checkFreeSpace({ host: { fileSystems } }: NodeReleaseFacts): readonly R
   ];
 }
 
-function checkHolds({ host: { aptHolds } }: NodeReleaseFacts): readonly ReleaseProblem[] {
+export function checkHolds(aptHolds: QueryResult<readonly string[]>): readonly ReleaseProblem[] {
   if (!aptHolds.known) return [buildUnknownProblem('release-packages', 'the held packages are unknown', aptHolds.why)];
   const held = aptHolds.value;
   if (held.length === 0) return [];
@@ -132,7 +133,7 @@ function checkHolds({ host: { aptHolds } }: NodeReleaseFacts): readonly ReleaseP
   ];
 }
 
-function checkSysctlConf({ sysctlKeys }: FactsBeforeUpgrade): readonly ReleaseProblem[] {
+export function checkSysctlConf({ sysctlKeys }: Pick<FactsBeforeUpgrade, 'sysctlKeys'>): readonly ReleaseProblem[] {
   if (!sysctlKeys.known) return [buildUnknownProblem('release-sysctl', 'cannot read /etc/sysctl.conf', sysctlKeys.why)];
   if (sysctlKeys.value.length === 0) return [];
   return [

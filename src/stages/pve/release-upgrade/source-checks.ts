@@ -5,12 +5,15 @@ import { getMajorVersion } from '../../../model/packages/version.ts';
 import { formatList, formatShortList, pluralize } from '../../../model/text/format.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { AptTrialResult, RepositoryFailure } from '../clients/release-upgrade/apt-trial.ts';
-import type { FactsBeforeUpgrade, KeyringFacts, NodeReleaseFacts } from './inspect-node.ts';
+import type { FactsBeforeUpgrade, NodeReleaseFacts } from './inspect-node.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { newRelease, oldRelease, releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
 import type { ClassifiedSourceEntry } from './source-translation.ts';
+import type { KeyringFacts } from './source-trial.ts';
 
 const { codename } = newRelease;
+
+type MachineKind = 'node' | 'guest';
 
 export function checkSources(
   { sources }: Pick<NodeReleaseFacts, 'sources'>,
@@ -20,12 +23,13 @@ export function checkSources(
     keyrings,
     rejectedSignatures,
   }: Pick<FactsBeforeUpgrade, 'trial' | 'unavailable' | 'keyrings' | 'rejectedSignatures'>,
+  machine: MachineKind = 'node',
 ): readonly ReleaseProblem[] {
   return [
     ...sources.flatMap(({ entries }) => entries).flatMap(checkTranslatedEntry),
     ...unavailable.map(describeUnavailableThirdParty),
     ...(trial.known
-      ? checkFetch(trial.value)
+      ? checkFetch(trial.value, machine)
       : [buildUnknownProblem('release-sources', 'the new repositories could not be tried', trial.why)]),
     ...keyrings.flatMap(checkKeyring),
     ...checkSignatures(rejectedSignatures),
@@ -56,14 +60,14 @@ function describeUnavailableThirdParty({ uri, reason }: RepositoryFailure): Rele
   };
 }
 
-function checkFetch({ failures, legacyKeyUris }: AptTrialResult): readonly ReleaseProblem[] {
+function checkFetch({ failures, legacyKeyUris }: AptTrialResult, machine: MachineKind): readonly ReleaseProblem[] {
   return [
     ...failures.map(({ uri, suite, reason }): ReleaseProblem => ({
       check: 'release-sources',
       severity: 'blocker',
-      headline: 'apt cannot use a repository of the upgraded node',
+      headline: `apt cannot use a repository of the upgraded ${machine}`,
       evidence: `${uri} ${suite}: ${reason}`,
-      advice: adviseOnFetchFailure(reason),
+      advice: adviseOnFetchFailure(reason, machine),
     })),
     ...legacyKeyUris.map((uri): ReleaseProblem => ({
       check: 'release-sources',
@@ -75,11 +79,13 @@ function checkFetch({ failures, legacyKeyUris }: AptTrialResult): readonly Relea
   ];
 }
 
-function adviseOnFetchFailure(reason: string): string {
+function adviseOnFetchFailure(reason: string, machine: MachineKind): string {
   if (/\b401\b/.test(reason)) return 'install a valid subscription key or password, or disable the repository';
   if (/NO_PUBKEY|signature/i.test(reason))
-    return 'update the packages proxmox-archive-keyring and debian-archive-keyring, and check that the Signed-By option of the entry names a current keyring, such as /usr/share/keyrings/proxmox-archive-keyring.gpg';
-  return `make sure that the node can reach this repository and that it offers ${codename}, or disable it`;
+    return machine === 'guest'
+      ? "update the package debian-archive-keyring, or install the vendor's current key"
+      : 'update the packages proxmox-archive-keyring and debian-archive-keyring, and check that the Signed-By option of the entry names a current keyring, such as /usr/share/keyrings/proxmox-archive-keyring.gpg';
+  return `make sure that the ${machine} can reach this repository and that it offers ${codename}, or disable it`;
 }
 
 function checkKeyring({ path, rejectedKeys }: KeyringFacts): readonly ReleaseProblem[] {
@@ -206,7 +212,7 @@ function checkCephStaysOnItsRelease(upgrade: PackageSet): readonly ReleaseProble
     }));
 }
 
-function checkKeptBack({ keptBack }: PackageSet): readonly ReleaseProblem[] {
+export function checkKeptBack({ keptBack }: PackageSet): readonly ReleaseProblem[] {
   if (keptBack.length === 0) return [];
   const headline = `apt will not upgrade ${pluralize(keptBack.length, 'package')}`;
   const advice = 'after the upgrade, check whether these packages still work';

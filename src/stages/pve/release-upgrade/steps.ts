@@ -11,9 +11,10 @@ import type { NodeReleaseFacts } from './inspect-node.ts';
 import { isBeforeUpgrade } from './phase.ts';
 import { newRelease, oldRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { formatSedExpression, type TranslatedSourceFile } from './source-translation.ts';
+import type { SystemdUnitState } from '../../../clients/linux/systemd.ts';
 
 export interface ReleaseStep {
-  /** The node on which the administrator types the command, as root. */
+  /** The node or guest on which the administrator types the command, as root. */
   readonly where: string;
   readonly description: string;
   /** One shell command, which may contain a here-document. */
@@ -30,12 +31,12 @@ export interface ReleaseStepOptions {
   readonly acceptedForDrain: readonly string[];
 }
 
-type NodeCommand = Omit<ReleaseStep, 'where'>;
+export type ReleaseCommand = Omit<ReleaseStep, 'where'>;
 
 /** Lists the steps that remain for the node, up to `proxroll undrain`. */
 export function buildReleaseSteps(facts: NodeReleaseFacts, options: ReleaseStepOptions): readonly ReleaseStep[] {
   const { node, phase } = facts;
-  const onNode = (commands: readonly NodeCommand[]) => commands.map((command) => ({ where: node, ...command }));
+  const onNode = (commands: readonly ReleaseCommand[]) => commands.map((command) => ({ where: node, ...command }));
   const proxroll = (description: string, args: readonly string[], accepted: readonly string[] = []): ReleaseStep => ({
     where: options.ownNode,
     description,
@@ -55,7 +56,7 @@ export function buildReleaseSteps(facts: NodeReleaseFacts, options: ReleaseStepO
   return [...preparation, check, ...onNode([{ description: 'Reboot', command: 'systemctl reboot' }]), undrain];
 }
 
-function listUpgradeCommands(facts: NodeReleaseFacts): readonly NodeCommand[] {
+function listUpgradeCommands(facts: NodeReleaseFacts): readonly ReleaseCommand[] {
   const { phase, upgradeUnit, sources, kernel, installed } = facts;
   const bootLoader =
     usesManagedSystemdBoot(kernel) && installed['systemd-boot'] !== undefined
@@ -69,14 +70,15 @@ function listUpgradeCommands(facts: NodeReleaseFacts): readonly NodeCommand[] {
   const start = isBeforeUpgrade(phase) ? undefined : formatFailedServicesStart(facts.host);
   const services = start === undefined ? [] : [{ description: 'Start the services that have failed during the upgrade', command: start }];
   if (phase === 'upgraded') return [...services, ...bootLoader];
+  const waitForUpgrade = buildWaitCommand('proxmox-ve', newRelease.pveMajor);
   if (upgradeUnit.kind === 'working') return [waitForUpgrade, ...services, ...bootLoader];
   return [
-    ...listSourceCommands(sources),
-    ...(isBeforeUpgrade(phase) ? [refreshLists, verifyCandidate, download] : [buildRepairCommand(facts), refreshLists]),
-    ...(upgradeUnit.kind === 'failed'
-      ? [{ description: 'Clear the failed attempt', command: `systemctl reset-failed ${releaseUpgradeUnit}` }]
-      : []),
-    startUpgrade,
+    ...listSourceEdits(sources),
+    ...(sources.some(({ path }) => path === enterpriseSourcesPath) ? [] : [writeDisabledEnterpriseSource]),
+    ...(isBeforeUpgrade(phase)
+      ? [refreshLists, verifyCandidate, download]
+      : [buildRepairCommand(valueOrDefault(facts.host.dpkgAudit, '')), refreshLists]),
+    ...listStartCommands(upgradeUnit),
     waitForUpgrade,
     ...services,
     ...bootLoader,
@@ -87,7 +89,7 @@ const backupFolder = `/var/backups/apt-sources-${oldRelease.codename}`;
 export const enterpriseSourcesPath = '/etc/apt/sources.list.d/pve-enterprise.sources';
 
 /** pve-manager 9 installs this file with the repository enabled, unless it already exists. Without a subscription, updates would then fail. */
-const writeDisabledEnterpriseSource: NodeCommand = {
+const writeDisabledEnterpriseSource: ReleaseCommand = {
   description: 'Keep the upgrade from adding an enabled enterprise repository',
   command: [
     `cat >${enterpriseSourcesPath} <<'EOF'`,
@@ -101,7 +103,7 @@ const writeDisabledEnterpriseSource: NodeCommand = {
   ].join('\n'),
 };
 
-function listSourceCommands(sources: readonly TranslatedSourceFile[]): readonly NodeCommand[] {
+export function listSourceEdits(sources: readonly TranslatedSourceFile[]): readonly ReleaseCommand[] {
   const changed = sources.filter(({ edits }) => edits.length > 0);
   const backup = {
     description: 'Back up the repository files',
@@ -112,8 +114,7 @@ function listSourceCommands(sources: readonly TranslatedSourceFile[]): readonly 
     description: `Switch ${path} to ${newRelease.codename}`,
     command: `sed -E -i --follow-symlinks ${fileEdits.map((edit) => `-e ${posixQuote(formatSedExpression(edit))}`).join(' ')} ${posixQuote(path)}`,
   }));
-  const hasEnterpriseFile = sources.some(({ path }) => path === enterpriseSourcesPath);
-  return [...(changed.length === 0 ? [] : [backup]), ...edits, ...(hasEnterpriseFile ? [] : [writeDisabledEnterpriseSource])];
+  return changed.length === 0 ? [] : [backup, ...edits];
 }
 
 /** Lists the node's repositories as they are after the printed commands, in the one-line format and without options or credentials. */
@@ -126,22 +127,31 @@ export function listRepositoryLines(sources: readonly TranslatedSourceFile[]): r
   return [...new Set(lines.map((line) => toSingleLine(redactLikelySecrets(line.slice(0, 1000)), 300)))];
 }
 
-const refreshLists: NodeCommand = { description: 'Fetch the package lists', command: posixQuoteAll(aptUpdateArgv()) };
+export const refreshLists: ReleaseCommand = { description: 'Fetch the package lists', command: posixQuoteAll(aptUpdateArgv()) };
 
-const verifyCandidate: NodeCommand = {
+const verifyCandidate: ReleaseCommand = {
   description: `Verify that apt offers Proxmox VE ${newRelease.pveMajor}. Stop if this prints nothing`,
   command: `LC_ALL=C apt-get -s dist-upgrade | grep '^Inst proxmox-ve .*(${newRelease.pveMajor}\\.'`,
 };
 
-const download: NodeCommand = {
+export const download: ReleaseCommand = {
   description: `Download the packages. Up to here, you can go back by restoring the files in ${backupFolder}`,
   command: 'apt-get -y --download-only dist-upgrade',
 };
 
 const environment = Object.entries(aptUpgradeEnvironment).map(([name, value]) => `${name}=${value}`);
 
-const startUpgrade: NodeCommand = {
-  description: 'Start the upgrade, which cannot be undone. It keeps your configuration files, and continues if you lose the connection',
+export function formatWithoutPrompts(argv: readonly string[]): string {
+  return posixQuoteAll(['env', ...environment, ...argv]);
+}
+
+export function listStartCommands({ kind }: SystemdUnitState): readonly ReleaseCommand[] {
+  const reset = { description: 'Clear the failed attempt', command: `systemctl reset-failed ${releaseUpgradeUnit}` };
+  return kind === 'failed' ? [reset, startUpgrade] : [startUpgrade];
+}
+
+const startUpgrade: ReleaseCommand = {
+  description: 'Start the upgrade, which apt cannot undo. It keeps your configuration files, and continues if you lose the connection',
   command: posixQuoteAll([
     'systemd-run',
     `--unit=${releaseUpgradeUnit}`,
@@ -155,24 +165,26 @@ const startUpgrade: NodeCommand = {
  * systemd also reports success for a unit that never started, so the command also verifies the installed version, and that apt has
  * nothing left to do.
  */
-const waitForUpgrade: NodeCommand = {
-  description: `Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
-  command:
-    `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
-    `systemctl show -p Result ${releaseUpgradeUnit} | grep -q =success && dpkg-query -W proxmox-ve | grep -q '\\s${newRelease.pveMajor}\\.' && ` +
-    `pending=$(LC_ALL=C apt-get -s dist-upgrade) && ! echo "$pending" | grep -qE '^(Inst|Conf) ' && ` +
-    `echo 'The upgrade has finished.' || ` +
-    `{ journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; echo 'The upgrade failed, or has not started.'; false; }`,
-};
+export function buildWaitCommand(releasePackage: string, major: number): ReleaseCommand {
+  return {
+    description: `Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
+    command:
+      `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
+      `systemctl show -p Result ${releaseUpgradeUnit} | grep -q =success && dpkg-query -W ${releasePackage} | grep -q '\\s${major}\\.' && ` +
+      `pending=$(LC_ALL=C apt-get -s dist-upgrade) && ! echo "$pending" | grep -qE '^(Inst|Conf) ' && ` +
+      `echo 'The upgrade has finished.' || ` +
+      `{ journalctl -n 30 --no-pager -u ${releaseUpgradeUnit}; echo 'The upgrade failed, or has not started.'; false; }`,
+  };
+}
 
 /** This repair needs neither Node.js nor Perl modules, which may be broken after an interrupted upgrade. */
 export const interruptedUpgradeRepair = 'dpkg --configure -a; apt-get -f install';
 
-function buildRepairCommand({ host }: NodeReleaseFacts): NodeCommand {
-  const broken = listPackagesNeedingReinstall(valueOrDefault(host.dpkgAudit, ''));
+export function buildRepairCommand(dpkgAudit: string): ReleaseCommand {
+  const broken = listPackagesNeedingReinstall(dpkgAudit);
   const reinstall = broken.length === 0 ? [] : ['--reinstall', ...broken];
   const install = ['apt-get', '-y', '-o', 'Dpkg::Options::=--force-confold', '-f', 'install', ...reinstall];
   // The commands are joined with `;`, because dpkg may fail on packages that only apt-get can repair.
-  const command = [dpkgConfigureArgv(), install].map((argv) => posixQuoteAll(['env', ...environment, ...argv])).join('; ');
+  const command = [dpkgConfigureArgv(), install].map(formatWithoutPrompts).join('; ');
   return { description: 'Repair the interrupted installation', command };
 }

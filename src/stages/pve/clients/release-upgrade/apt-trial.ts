@@ -16,6 +16,13 @@ export interface AptTrialResult {
   readonly legacyKeyUris: readonly string[];
   /** What `dist-upgrade` would change. It is unknown if the package lists could not be fetched. */
   readonly upgrade: QueryResult<PackageSet>;
+  /** This is read only on request, because apt has to resolve the upgrade once more. */
+  readonly sizes?: UpgradeSizes;
+}
+
+export interface UpgradeSizes {
+  readonly downloadBytes: number;
+  readonly growthBytes: number;
 }
 
 export interface RepositoryFailure {
@@ -65,13 +72,15 @@ status=0
 timeout --foreground ${updateTimeoutS} apt-get -c "$dir/apt.conf" -q -o Acquire::Languages=none --error-on=any update 2>&1 || status=$?
 echo "${aptTrialUpdateMarker} $status"
 [ $status != 0 ] || timeout --foreground ${simulationTimeoutS} apt-get -c "$dir/apt.conf" -s ${skipPhasedUpdatesOptions.join(' ')} dist-upgrade
+[ "$status $1" != '0 with-sizes' ] || timeout --foreground ${simulationTimeoutS} apt-get -c "$dir/apt.conf" --print-uris dist-upgrade | sed -n '/^Need to get /p; /^After this /p'
 `;
 
 /** Fetches the package lists of these sources, and simulates `apt-get dist-upgrade` with them. */
-export function aptTrialQuery(files: readonly AptSourceFile[]): Query<AptTrialResult> {
+export function aptTrialQuery(files: readonly AptSourceFile[], detail?: 'with-sizes'): Query<AptTrialResult> {
   // The empty line after each file ends its last stanza.
   const stdin = files.flatMap((file) => [...file.lines, ''].map((line) => `${isDeb822File(file) ? 'S' : 'L'}${line}\n`)).join('');
-  const command = { ...readOnlyCommand((updateTimeoutS + simulationTimeoutS + 30) * 1000, 'sh', '-c', aptTrialScript), stdin };
+  const args = detail === undefined ? [] : ['sh', detail];
+  const command = { ...readOnlyCommand((updateTimeoutS + 2 * simulationTimeoutS + 30) * 1000, 'sh', '-c', aptTrialScript, ...args), stdin };
   return rawQuery(command, (result, source, fail) => {
     const lines = result.stdout.split('\n');
     const markerIndex = lines.findIndex((line) => line.startsWith(`${aptTrialUpdateMarker} `));
@@ -83,12 +92,22 @@ export function aptTrialQuery(files: readonly AptSourceFile[]): Query<AptTrialRe
       // apt also prints errors from which it recovers, such as the failure of one mirror out of several.
       failures: listRepositoryFailures(updateExitCode === '0' ? updateLines.filter((line) => !line.startsWith('Err:')) : updateLines),
       legacyKeyUris: updateLines.flatMap(findLegacyKeyUri),
+      ...parseSizes(simulation.stdout),
       upgrade:
         updateExitCode === '0'
           ? parseQueryCommandResult(upgradeSimulationQuery, simulation, source.host)
           : unknownValue(describeFailedUpdate(updateExitCode, updateLines)),
     };
   });
+}
+
+function parseSizes(text: string): Pick<AptTrialResult, 'sizes'> {
+  const download = /^Need to get (\d[\d.,]*) ([kMG]?)B/m.exec(text);
+  const growth = /^After this operation, (\d[\d.,]*) ([kMG]?)B (of additional)?/m.exec(text);
+  if (download === null || growth === null) return {};
+  const toBytes = ([, number = '', unit = '']: RegExpExecArray): number =>
+    Number.parseFloat(number.replaceAll(',', '')) * 1000 ** ['', 'k', 'M', 'G'].indexOf(unit);
+  return { sizes: { downloadBytes: toBytes(download), growthBytes: growth[3] === undefined ? 0 : toBytes(growth) } };
 }
 
 /** apt only warns about a missing component, even with `--error-on=any` (seen with apt 2.6). */

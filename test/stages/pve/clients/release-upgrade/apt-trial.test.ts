@@ -44,6 +44,16 @@ test('simulates the upgrade from a deb822 source', options, async () => {
   assert.deepEqual(upgrade.known ? upgrade.value.changes.map(({ name, to }) => [name, to]) : upgrade, [['base-files', '99.1']]);
 });
 
+test('reads the size of the download, and counts freed space as no growth', () => {
+  const readSizes = (change: string) =>
+    parsed(
+      aptTrialQuery([], 'with-sizes'),
+      `proxroll: apt-get update exited with 0\nNeed to get 1,200 kB/3 MB of archives.\nAfter this operation, ${change}.\n`,
+    ).sizes;
+  assert.deepEqual(readSizes('35.5 MB of additional disk space will be used'), { downloadBytes: 1_200_000, growthBytes: 35_500_000 });
+  assert.deepEqual(readSizes('12 MB disk space will be freed'), { downloadBytes: 1_200_000, growthBytes: 0 });
+});
+
 test('names the repository that lacks the suite', options, async () => {
   const { failures, upgrade } = await tryLines(
     'a.list',
