@@ -390,8 +390,8 @@
 #   (whole number, 100 or more)
 #  clock_offset_ms: 2000
 
-#   How many nodes may be skipped because they could not be emptied, before the run pauses. A node that is half
-#   patched or does not come back always pauses the run.
+#   How many nodes may be skipped because they could not be emptied, before a run that you have started pauses.
+#   The timer goes on in any case. A node that is half patched or does not come back always pauses the run.
 #   (whole number, 0 or more)
 #  failed_nodes: 0
 
