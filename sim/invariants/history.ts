@@ -118,10 +118,16 @@ export interface TimedJournalEvent {
   readonly patchStates?: readonly MachinePatchState[];
 }
 
+/** The invariants ask for the configuration at every command. */
+let lastParsed: { readonly text: string; readonly config: Config } | undefined;
+
 /** Returns the configuration that was in effect at a time. An edit takes effect with the next process. */
 export function getConfigAt({ processes, config }: Pick<RunHistory, 'processes' | 'config'>, atMs: number): Config {
   const raw = processes.filter((process) => process.atMs <= atMs).at(-1)?.config;
-  return raw === undefined ? config : configSchema.parse(raw);
+  if (raw === undefined) return config;
+  const text = JSON.stringify(raw);
+  if (lastParsed?.text !== text) lastParsed = { text, config: configSchema.parse(raw) };
+  return lastParsed.config;
 }
 
 /** Returns the approvals that were given for the schedule of the run to which this journal entry belongs. */

@@ -6,8 +6,42 @@ import { DiskFullError } from '../../src/ports/store.ts';
 import type { StateStore, StoreLock } from '../../src/ports/store.ts';
 import type { SimTimers } from './timers.ts';
 
+/** The content of each file by its path. Listings are cached, because a year leaves thousands of files. */
+class SimFiles extends Map<string, string> {
+  readonly #listings = new Map<string, readonly string[]>();
+
+  override set(path: string, text: string): this {
+    if (!this.has(path)) this.#forgetListings(path);
+    return super.set(path, text);
+  }
+
+  override delete(path: string): boolean {
+    this.#forgetListings(path);
+    return super.delete(path);
+  }
+
+  override clear(): void {
+    this.#listings.clear();
+    super.clear();
+  }
+
+  list(prefix: string): readonly string[] {
+    const cached = this.#listings.get(prefix);
+    if (cached !== undefined) return cached;
+    const names = new Set<string>();
+    for (const path of this.keys()) if (path.startsWith(prefix)) names.add(path.slice(prefix.length).split('/', 1)[0] ?? '');
+    const sorted = [...names].sort();
+    this.#listings.set(prefix, sorted);
+    return sorted;
+  }
+
+  #forgetListings(path: string): void {
+    for (const prefix of this.#listings.keys()) if (path.startsWith(prefix)) this.#listings.delete(prefix);
+  }
+}
+
 export class SimDisk {
-  readonly files = new Map<string, string>();
+  readonly files = new SimFiles();
   /** The free space in characters. Set it to 0 to simulate a full disk. */
   freeBytes = Number.POSITIVE_INFINITY;
   /** The number of writes and removals requested by all processes. */
@@ -69,18 +103,16 @@ export class SimStore implements StateStore {
   }
 
   list(path: string): Promise<readonly string[]> {
-    return this.#alive(() => {
-      const start = path === '' || path === '.' ? '' : `${path}/`;
-      const names = new Set<string>();
-      for (const file of this.#disk.files.keys()) if (file.startsWith(start)) names.add(file.slice(start.length).split('/')[0] ?? '');
-      return [...names].sort();
-    });
+    return this.#alive(() => this.#disk.files.list(path === '' || path === '.' ? '' : `${path}/`));
   }
 
   remove(path: string): Promise<void> {
     this.#count();
     return this.#alive(() => {
-      for (const file of this.#disk.files.keys()) if (file === path || file.startsWith(`${path}/`)) this.#disk.files.delete(file);
+      const { files } = this.#disk;
+      const prefix = `${path}/`;
+      files.delete(path);
+      if (files.list(prefix).length > 0) for (const file of files.keys()) if (file.startsWith(prefix)) files.delete(file);
     });
   }
 

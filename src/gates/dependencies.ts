@@ -58,8 +58,11 @@ export interface NodeShare extends NetworkShare {
 }
 
 function listShares({ pathMounts = [] }: ServerTopology): readonly NodeShare[] {
-  const shares = pathMounts.flatMap(({ node, shares: found }) => valueOrDefault(found, []).map((share) => ({ ...share, node })));
-  return [...new Map(shares.map((share) => [`${share.node} ${share.mountPoint}`, share])).values()];
+  // A drain asks this for every guest in every round, so it avoids intermediate lists.
+  const shares = new Map<string, NodeShare>();
+  for (const { node, shares: found } of pathMounts)
+    for (const share of valueOrDefault(found, [])) shares.set(`${node} ${share.mountPoint}`, { node, ...share });
+  return [...shares.values()];
 }
 
 function isServer(server: string, machine: MachineIdentity, { serverLocations = [] }: ServerTopology): boolean {

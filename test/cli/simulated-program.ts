@@ -103,7 +103,7 @@ export class SimulatedProgram {
   /** Called for every notification that is sent to a receiver. */
   onTold: (receiver: string, message: NotificationMessage) => void = () => undefined;
   /** Called for every event that the service writes to its journal. */
-  onRunEvent: (event: RunEvent) => void = () => undefined;
+  onRunEvent: (event: RunEvent, run: string) => void = () => undefined;
   /** Turns off redaction, so that a test can show that leaks are detected. */
   forgetful = false;
   /** Names the user who types commands on the local node. */
@@ -286,9 +286,13 @@ export class SimulatedProgram {
     }
   }
 
-  #getSshPort(node: string): number {
+  #loadConfig(): ReturnType<typeof parseConfigText> {
     if (this.#parsed?.text !== this.#config) this.#parsed = { text: this.#config, loaded: parseConfigText(this.#config, configFile) };
-    const { loaded } = this.#parsed;
+    return this.#parsed.loaded;
+  }
+
+  #getSshPort(node: string): number {
+    const loaded = this.#loadConfig();
     return 'config' in loaded ? getNodeSettings(loaded.config, node).ssh_port : 22;
   }
 
@@ -355,7 +359,7 @@ export class SimulatedProgram {
         getStopSignal: () => new AbortController().signal,
         setServiceStatus: (text) => void this.status.push(redact(text)),
         listener: combineRunListeners([
-          { ...combineRunListeners([]), onEvent: ({ event }) => this.onRunEvent(event) },
+          { ...combineRunListeners([]), onEvent: ({ event }, { run }) => this.onRunEvent(event, run) },
           createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
           createNotificationListener(notifies, clock, host, site.config.web_address, false, alarms, site),
         ]),
@@ -375,7 +379,7 @@ export class SimulatedProgram {
       prompt: () => Promise.resolve(undefined),
       onInterrupt: () => () => undefined,
       readConfig: () => {
-        const loaded = parseConfigText(this.#config, configFile);
+        const loaded = this.#loadConfig();
         if ('config' in loaded && !this.forgetful) redactor.add(findInlineSecrets(loaded.config));
         return Promise.resolve(loaded);
       },

@@ -53,10 +53,13 @@ export function resolveGuestSetting<Entry, Value>(
       const selector = keys.find((key) => parseGuestSelector(key)?.kind === kind && lookUp(key).length > 0);
       if (selector !== undefined) return { kind: 'unknown', selector };
     }
-    const found = [...new Set(selectors.flatMap((selector) => listSpellings(selector, keys)))].flatMap(lookUp);
-    const [first, ...others] = found;
+    // This runs for every guest and setting, and `flatMap` takes several times as long as loops.
+    const found: SelectedValue<Value>[] = [];
+    for (const selector of selectors)
+      for (const key of listSpellings(selector, keys)) if (!found.some((other) => other.selector === key)) found.push(...lookUp(key));
+    const first = found[0];
     if (first === undefined) continue;
-    const agree = others.every(({ value }) => JSON.stringify(value) === JSON.stringify(first.value));
+    const agree = found.every(({ value }) => value === first.value || JSON.stringify(value) === JSON.stringify(first.value));
     return agree ? { kind: 'set', ...first } : { kind: 'conflict', entries: found };
   }
   return { kind: 'unset' };

@@ -32,6 +32,8 @@ export function resolveExporterHosts(
   config: Config,
   cluster: ClusterInventory,
 ): readonly ExporterHostOrSkipReason[] {
+  // Selecting the guests is slow, and most exporters are not configured.
+  if (on.length === 0) return [];
   const machines = selectMachinesToPatch(config, cluster);
   const guests = selectGuestsToPatch(config, cluster);
   const selection: MachinePatchSelection = {
