@@ -1,7 +1,9 @@
 /** Measures what it is like to live with proxroll for a year (`test/year/`). */
-import { yearSiteNames } from '../test/year/calendars.ts';
+import { daysInYear, drawCalendar } from '../test/year/calendar.ts';
+import { withSiteTimeZone } from '../test/year/local-time.ts';
 import { simulateDays } from '../test/year/simulate.ts';
-import type { YearFigure } from '../test/year/targets.ts';
+import { readYearSite, yearSiteNames } from '../test/year/sites.ts';
+import { judgeYear, type YearFigure } from '../test/year/targets.ts';
 import { buildMaxBudget, type Benchmark, type Measurement } from './measurement.ts';
 
 export const yearBenchmark: Benchmark = {
@@ -10,9 +12,17 @@ export const yearBenchmark: Benchmark = {
   measure: async (args, size) => {
     const measurements: Measurement[] = [];
     for (const name of size === 'tiny' ? ['office'] : args.length === 0 ? yearSiteNames : args) {
-      const site = yearSiteNames.find((other) => other === name);
-      if (site === undefined) throw new Error(`there is no calendar for ${name}: choose from ${yearSiteNames.join(', ')}`);
-      measurements.push(...toYearMeasurements(site, await simulateDays(site, size === 'tiny' ? 1 : 365)));
+      const known = yearSiteNames.find((other) => other === name);
+      if (known === undefined) throw new Error(`there is no site ${name}: choose from ${yearSiteNames.join(', ')}`);
+      const site = readYearSite(known);
+      const seen = await simulateDays({
+        site,
+        seed: 1,
+        events: drawCalendar(site, 1),
+        firstDay: 0,
+        days: size === 'tiny' ? 1 : daysInYear,
+      });
+      measurements.push(...toYearMeasurements(name, await withSiteTimeZone(() => judgeYear(seen))));
     }
     return measurements;
   },

@@ -28,8 +28,6 @@ export interface QuorumView {
 }
 
 export class SimCorosync {
-  readonly expected: number;
-  readonly needed: number;
   readonly qdeviceVotes: number;
   #isQdeviceUp: boolean;
   /** The routers to the QDevice that corosync has noticed to be down. */
@@ -44,12 +42,17 @@ export class SimCorosync {
   constructor(world: CorosyncWorld) {
     this.#world = world;
     const { quorum } = world.spec;
-    const votes = world.nodes.reduce((sum, node) => sum + node.votes, 0);
     this.qdeviceVotes =
       quorum?.qdevice === undefined ? 0 : (quorum.qdevice.votes ?? (world.nodes.length % 2 === 0 ? 1 : world.nodes.length - 1));
     this.#isQdeviceUp = quorum?.qdevice?.connected ?? true;
-    this.expected = votes + this.qdeviceVotes;
-    this.needed = quorum?.twoNode === true ? 1 : Math.floor(this.expected / 2) + 1;
+  }
+
+  get expected(): number {
+    return this.#world.nodes.reduce((sum, node) => sum + node.votes, this.qdeviceVotes);
+  }
+
+  get needed(): number {
+    return this.#world.spec.quorum?.twoNode === true ? 1 : Math.floor(this.expected / 2) + 1;
   }
 
   /** Returns the node's view of the cluster, or `undefined` if corosync is not running there. */

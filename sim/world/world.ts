@@ -69,7 +69,7 @@ export class World {
   /** The `crs` option of datacenter.cfg. */
   crs: string | undefined;
   readonly latencies: SimLatencies;
-  readonly nodes: readonly SimNode[];
+  nodes: readonly SimNode[];
   readonly log: WorldLog;
   readonly tasks: SimTasks;
   readonly storages: SimStorages;
@@ -157,6 +157,13 @@ export class World {
     if (this.crs === crs) return;
     this.crs = crs;
     this.log.record({ type: 'crs', crs });
+  }
+
+  /** Removes a dead node from the cluster as `pvecm delnode` does, or lets it join again. */
+  setMembership(node: SimNode, isMember: boolean): void {
+    this.nodes = [...this.#byName.values()].filter((other) => (other === node ? isMember : this.nodes.includes(other)));
+    this.ha.node(node.name).known = isMember;
+    this.corosync.changed();
   }
 
   findNode(name: string): SimNode | undefined {

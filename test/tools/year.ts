@@ -2,28 +2,62 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { formatMeasurements } from '../../bench/measurement.ts';
 import { toYearMeasurements } from '../../bench/year.ts';
-import { yearSiteNames } from '../year/calendars.ts';
+import { daysInYear, drawCalendar, formatEvent } from '../year/calendar.ts';
+import { formatEvidence } from '../year/evidence.ts';
+import { withSiteTimeZone } from '../year/local-time.ts';
 import { simulateDays } from '../year/simulate.ts';
-import { formatMisses } from '../year/targets.ts';
+import { readYearSite, yearSiteNames } from '../year/sites.ts';
+import { judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
 
-const usage = `usage: npm run year -- SITE [--days N] [--diary FILE]
+const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--list] [--diary FILE]
   SITE          one of ${yearSiteNames.join(', ')}
-  --days N      stop after N days instead of 365
+  --seed N      draw the events from this seed instead of 1
+  --from DAY    install proxroll on this day instead of day 0
+  --days N      stop after N days instead of at the end of the year
+  --only NAME   keep only the events of this kind; may be repeated
+  --list        print the events with their days, and simulate nothing
   --diary FILE  write every event, message, service log and status to FILE
 `;
 
 async function runYear(args: readonly string[]): Promise<0 | 1> {
-  const options = { days: { type: 'string' }, diary: { type: 'string' } } as const;
+  const text = { type: 'string' } as const;
+  const options = {
+    seed: text,
+    from: text,
+    days: text,
+    diary: text,
+    only: { ...text, multiple: true },
+    list: { type: 'boolean' },
+  } as const;
   const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
-  const { days = '365', diary } = values;
-  const site = yearSiteNames.find((name) => name === positionals.join(' '));
-  if (site === undefined || !/^[1-9]\d{0,3}$/.test(days)) throw new ToolUsageError(usage);
+  const { diary, only } = values;
+  const name = yearSiteNames.find((other) => other === positionals.join(' '));
+  const seed = parseCount(values.seed ?? '1');
+  const firstDay = parseCount(values.from ?? '0');
+  const days = parseCount(values.days ?? `${daysInYear - firstDay}`);
+  if (name === undefined || days === 0) throw new ToolUsageError(usage);
+  const site = readYearSite(name);
+  const events = drawCalendar(site, seed).filter((event) => only?.includes(event.name) ?? true);
+  if (values.list === true) {
+    for (const event of events)
+      console.log(`${formatEvent(event)}${event.nodeNight === undefined ? '' : `, aimed at night ${event.nodeNight}`}`);
+    return 0;
+  }
   if (diary !== undefined) writeFileSync(diary, '');
-  const figures = await simulateDays(site, Number(days), diary === undefined ? undefined : (entry) => appendFileSync(diary, entry));
-  const misses = formatMisses(figures);
-  console.log([...misses, formatMeasurements(toYearMeasurements(site, figures))].join('\n'));
-  return misses.length === 0 ? 0 : 1;
+  const writeDiary = diary === undefined ? undefined : (entry: string) => appendFileSync(diary, entry);
+  const seen = await simulateDays({ site, seed, events, firstDay, days, writeDiary });
+  return withSiteTimeZone<0 | 1>(() => {
+    const figures = judgeYear(seen);
+    const evidence = formatEvidence(figures, events);
+    console.log([...evidence, formatMeasurements(toYearMeasurements(name, figures))].join('\n'));
+    return evidence.length === 0 ? 0 : 1;
+  });
+}
+
+function parseCount(text: string): number {
+  if (!/^\d{1,10}$/.test(text)) throw new ToolUsageError(usage);
+  return Number(text);
 }
 
 await runIfEntryPoint(import.meta.url, runYear);

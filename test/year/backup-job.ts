@@ -1,7 +1,7 @@
 /** The owner's own backup job, which prunes by its storage's retention. */
 import type { World } from '../../sim/world/world.ts';
 import { getDayNumber, isFirstSunday, minuteMs, toInstantMs } from './local-time.ts';
-import type { Observations } from './observations.ts';
+import { holdsAt, includesMachine, type Observations } from './observations.ts';
 
 export const keptBackups = 3;
 
@@ -23,7 +23,8 @@ export function startBackupJob(world: World, job: BackupJob, seen: Observations)
   world.log.listen(({ event, atMs, subject, text }) => {
     if (event.type === 'backup.skipped' && wasRebootedByRun(world, event.node))
       seen.failedBackups.push({ atMs, text: `${subject} ${text}` });
-    if (event.type === 'backup.ended' && event.owner === 'user' && event.error !== undefined)
+    const isPrevented = (): boolean => seen.conditions.some((one) => holdsAt(one, atMs) && includesMachine(one.preventsBackup, subject));
+    if (event.type === 'backup.ended' && event.owner === 'user' && event.error !== undefined && !isPrevented())
       seen.failedBackups.push({ atMs, text: `${subject}: ${text}` });
     if (event.type !== 'backup.removed' || event.owner !== 'user') return;
     const left = world.backups.all.filter(({ vmid, owner, storage }) => vmid === event.vmid && owner === 'user' && storage === job.storage);
@@ -31,7 +32,7 @@ export function startBackupJob(world: World, job: BackupJob, seen: Observations)
   });
 }
 
-/** On the night of the monthly run, the job starts at one of these times instead, so that it meets drains and reboots. */
+/** On the first Sunday of a month, the job starts at one of these times instead, so that it meets drains and reboots. */
 const monthlyTimes = ['04:04', '04:08', '04:12', '04:20', '04:30'];
 
 function findNextStartMs(job: BackupJob, afterMs: number): number {
@@ -42,7 +43,7 @@ function findNextStartMs(job: BackupJob, afterMs: number): number {
   }
 }
 
-/** The calendars also switch nodes off. */
+/** Events also switch nodes off. */
 function wasRebootedByRun({ log, timers }: World, node: string): boolean {
   return log.commands.some(({ action, machine, atMs }) => action === 'reboot' && machine === node && timers.now() - atMs < 60 * minuteMs);
 }

@@ -1,87 +1,144 @@
 /** Judges the messages of a year by what happened in the world. */
-import { dayMs, formatLocalTime, getDayNumber, hourMs, minuteMs, toInstantMs } from './local-time.ts';
-import { holdsAt, type Observations, type Occurrence, type ReceivedMessage } from './observations.ts';
+import { dayMs, formatLocalTime, getDayNumber, hourMs, isFirstSunday, minuteMs, toInstantMs } from './local-time.ts';
+import { describeExposure, isApprovalOutdated, listOverdueFixes } from './fix-rules.ts';
+import {
+  allMachines,
+  holdsAt,
+  listConcealingConditions,
+  type Condition,
+  type Interval,
+  type Observations,
+  type Occurrence,
+  type ReceivedMessage,
+} from './observations.ts';
+import { getWindowStartMs, listDays, windowMs } from './schedules.ts';
 
 const noticeBeginningMs = 2 * dayMs;
 /** A command that has broken its guest is tried again only after a week. */
 const noticeEndMs = 8 * dayMs;
 
-/**
- * Lists the messages with no change and nothing new, apart from one a week. A run's notice, start and result stand or fall together,
- * because proxroll cannot know beforehand what an update will do.
- */
+/** Lists the messages that neither accompany a node night, report a rollback or a changed condition, nor are the week's one reminder. */
 export function listNoise(seen: Observations): readonly Occurrence[] {
-  const news = findNews(seen);
-  const eventfulRuns = new Set([...seen.changingRuns, ...[...news].flatMap(({ run }) => run ?? [])]);
-  const sent = new Set<string>();
+  const used = new Set<string>();
   const noise: Occurrence[] = [];
   let reminderDay = -Infinity;
   for (const message of seen.messages) {
-    const { atMs, kind, subject } = message;
-    const run = kind === 'planned' ? findAnnouncedRun(message, seen) : message.run;
-    // A run that was resumed may announce again what it could not do before.
-    const attempt = seen.starts.filter((start) => start.run === run && start.atMs <= atMs).length;
-    const key = `${run ?? ''} ${attempt} ${message.severity} ${subject}`;
-    const isRepeated = sent.has(key);
-    sent.add(key);
-    if (news.has(message) || (run !== undefined && eventfulRuns.has(run) && !isRepeated)) continue;
-    if (kind === 'planned' && run === undefined && atMs + dayMs > seen.endMs) continue;
-    const isReminder = seen.conditions.some((condition) => holdsAt(condition, atMs) && message.text.includes(condition.machine));
-    if (isReminder && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
-    else noise.push({ atMs, text: `${kind}: ${subject}` });
+    const { writtenAtMs: atMs, kind, severity, subject } = message;
+    const reason = [...listRunReasons(message, seen), ...listConditionReasons(message, seen)].find((other) => !used.has(other));
+    const isReminder =
+      seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) || lacksApproval(seen, atMs);
+    if (reason !== undefined) used.add(reason);
+    else if (isReminder && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
+    else noise.push({ atMs, text: `${kind}, ${severity}: ${subject}` });
   }
   return noise;
 }
 
+/** Each reason justifies one message. A change justifies no warning, because that needs something to be wrong. */
+function listRunReasons(message: ReceivedMessage, seen: Observations): readonly string[] {
+  const { writtenAtMs: atMs, kind, severity, subject, text, schedule, run } = message;
+  const day = getDayNumber(atMs);
+  const rollbacks = seen.rollbacks
+    .filter((one) => getDayNumber(one.atMs) === day && text.includes(one.machine))
+    .map((one) => `rollback ${one.atMs}`);
+  if (kind === 'problems' || (isNightly(seen, schedule) && severity !== 'info')) return rollbacks;
+  const hasCause = seen.conditions.some((one) => holdsAt(one, atMs, dayMs) && isAbout(message, one)) || lacksApproval(seen, atMs);
+  const hasWork = kind === 'planned' || seen.changingRuns.has(run ?? '');
+  if (!hasCause && (severity !== 'info' || !hasWork)) return rollbacks;
+  const attempt = seen.starts.filter((start) => start.run === run && start.atMs <= atMs).length;
+  // The notice on Saturday and the result on Sunday belong to the same week.
+  const occasion = `${schedule ?? ''} ${Math.floor(day / 7)} ${attempt}`;
+  return [`${occasion} ${kind === 'reboot' ? subject : kind === 'planned' || kind === 'started' ? kind : 'result'}`, ...rollbacks];
+}
+
+/** A condition justifies one message at its beginning and one at its end, and one of each for every schedule if it affects the whole site. */
+function listConditionReasons(message: ReceivedMessage, { conditions }: Observations): readonly string[] {
+  const { writtenAtMs: atMs, text, schedule = '' } = message;
+  const isResolution = /resolved|no longer/.test(text);
+  return conditions.flatMap((condition, index) => {
+    if (!isAbout(message, condition)) return [];
+    const key = condition.machine === allMachines ? `${index} ${schedule}` : `${index}`;
+    const hasEnded = isResolution && atMs >= condition.untilMs && atMs < condition.untilMs + noticeEndMs;
+    return [...(hasEnded ? [`end ${key}`] : []), ...(holdsAt(condition, atMs, noticeBeginningMs) ? [`beginning ${key}`] : [])];
+  });
+}
+
+/** Only the next attempt can show that an update works again. */
+function getNoticeEndMs({ kind }: Condition): number {
+  return kind === 'failure' || kind === 'obstacle' ? noticeEndMs : dayMs;
+}
+
+function isAbout({ text }: ReceivedMessage, { machine, alias = machine, preventsUpdate = [], preventsRestart = [] }: Condition): boolean {
+  return [machine, alias, ...preventsUpdate, ...preventsRestart].some((name) => name === allMachines || text.includes(name));
+}
+
+function isNightly({ schedules }: Observations, name: string | undefined): boolean {
+  return schedules.some((schedule) => schedule.name === name && schedule.isNightly);
+}
+
+/** Returns whether the last monthly start, or that of the next day, has no approval that is still up to date. */
+function lacksApproval(seen: Observations, atMs: number): boolean {
+  if (seen.exposures.every(({ needsApproval }) => !needsApproval)) return false;
+  const tomorrow = getDayNumber(atMs) + 1;
+  const startMs = getWindowStartMs(Math.max(...listDays(tomorrow - 35, tomorrow).filter(isFirstSunday)));
+  const approvedAtMs = seen.approvalsMs.filter((ms) => ms < atMs && ms > startMs - 7 * dayMs).at(-1);
+  return approvedAtMs === undefined || isApprovalOutdated(seen, approvedAtMs, Math.min(atMs, startMs));
+}
+
 /** Lists the timer's starts, and the plain notices and results of the nightly schedule, apart from its notice before the first run. */
-export function listRoutineMessages({ messages, starts }: Observations): readonly Occurrence[] {
+export function listRoutineMessages(seen: Observations): readonly Occurrence[] {
+  const { messages, starts } = seen;
   const isRoutine = ({ kind, severity, schedule, run, subject, atMs }: ReceivedMessage): boolean => {
     if (starts.some((start) => start.run === run && start.isByPerson)) return false;
     if (kind === 'started') return true;
-    if (schedule !== 'nightly' || severity !== 'info') return false;
+    if (!isNightly(seen, schedule) || severity !== 'info') return false;
     return kind === 'planned' ? starts.some((start) => start.atMs < atMs) : kind === 'finished' && !subject.startsWith('resolved');
   };
   return messages.filter(isRoutine).map(({ atMs, kind, subject }) => ({ atMs, text: `${kind}: ${subject}` }));
-}
-
-/**
- * A condition justifies two messages: the first that names its machine, and the first after its end that calls it resolved. An obstacle
- * also justifies one notice that it will cost another schedule its start.
- */
-function findNews({ conditions, messages }: Observations): ReadonlySet<ReceivedMessage> {
-  const reports = messages.filter(({ kind }) => kind !== 'planned' && kind !== 'started');
-  const listReports = (machine: string, sinceMs: number, withinMs: number): readonly ReceivedMessage[] =>
-    reports.filter(({ atMs, text }) => atMs >= sinceMs && atMs < sinceMs + withinMs && text.includes(machine));
-  return new Set(
-    conditions.flatMap(({ kind, machine, fromMs, untilMs }) => [
-      ...(kind === 'obstacle'
-        ? messages.filter((one) => isRefusalNotice(one) && one.atMs >= fromMs && one.atMs < untilMs).slice(0, 1)
-        : []),
-      ...listReports(machine, fromMs, noticeBeginningMs).slice(0, 1),
-      ...listReports(machine, untilMs, noticeEndMs)
-        .filter(({ text }) => /resolved|no longer open:/.test(text))
-        .slice(0, 1),
-    ]),
-  );
 }
 
 function isRefusalNotice({ subject }: ReceivedMessage): boolean {
   return subject.startsWith('will not start');
 }
 
-function findAnnouncedRun({ atMs, schedule }: ReceivedMessage, { starts }: Observations): string | undefined {
-  return starts.find((start) => start.schedule === schedule && start.atMs > atMs && start.serviceStartMs <= atMs + dayMs)?.run;
+/** Lists the problems that no warning has named within two days of their beginning, or for more than eight days since. */
+export function listUnreportedProblems(seen: Observations): readonly Occurrence[] {
+  const warnings = seen.messages.filter(({ severity }) => severity !== 'info');
+  const outages = seen.conditions.filter(({ preventsMessages }) => preventsMessages === true);
+  const listSilence = (
+    text: string,
+    { fromMs, untilMs }: Interval,
+    reports: readonly ReceivedMessage[],
+    excuses: readonly Interval[],
+  ): readonly Occurrence[] => {
+    const covers = [
+      ...reports.map(({ atMs }) => ({ fromMs: atMs, untilMs: atMs + 8 * dayMs })),
+      ...excuses.map((excuse) => ({ fromMs: excuse.fromMs, untilMs: excuse.untilMs + noticeBeginningMs })),
+    ];
+    let dueMs = fromMs + noticeBeginningMs;
+    for (const cover of covers.sort((a, b) => a.fromMs - b.fromMs)) if (cover.fromMs <= dueMs) dueMs = Math.max(dueMs, cover.untilMs);
+    return dueMs < Math.min(untilMs, seen.endMs) ? [{ atMs: dueMs, text }] : [];
+  };
+  const problems = seen.conditions.filter(({ kind }) => kind === 'damage' || kind === 'failure');
+  return [
+    ...problems.flatMap((problem) => {
+      const reports = warnings.filter(({ atMs, text }) => atMs >= problem.fromMs && text.includes(problem.machine));
+      return listSilence(`${problem.machine} ${problem.text}`, problem, reports, [...outages, ...listConcealingConditions(seen, problem)]);
+    }),
+    // A warning about a whole schedule names no machine.
+    ...listOverdueFixes(seen).flatMap((fix) => listSilence(describeExposure(fix), fix, warnings, outages)),
+  ];
 }
 
-/** Lists the problems that no warning has named within two days of their beginning, or for more than eight days since. */
-export function listUnreportedProblems({ conditions, messages, endMs }: Observations): readonly Occurrence[] {
-  return conditions.flatMap(({ kind, machine, text, fromMs, untilMs }) => {
-    if (kind !== 'damage' && kind !== 'failure') return [];
-    let dueMs = fromMs + noticeBeginningMs;
-    for (const { atMs, severity, text: body } of messages)
-      if (atMs >= fromMs && atMs <= dueMs && severity !== 'info' && body.includes(machine)) dueMs = atMs + 8 * dayMs;
-    return dueMs < Math.min(untilMs, endMs) ? [{ atMs: dueMs, text: `${machine} ${text}` }] : [];
-  });
+/** Lists the warnings that cite a cause more than two days after its end. */
+export function listOutdatedWarnings({ messages, conditions }: Observations): readonly Occurrence[] {
+  const symptoms = [...new Set(conditions.flatMap(({ symptom }) => symptom ?? []))];
+  return messages.flatMap(({ writtenAtMs: atMs, severity, subject, text }) =>
+    symptoms
+      .filter((symptom) => severity !== 'info' && text.includes(symptom))
+      .filter((symptom) => !conditions.some((one) => one.symptom === symptom && holdsAt(one, atMs, noticeBeginningMs)))
+      .map((symptom) => ({ atMs, text: `"${symptom}" in "${subject}"` })),
+  );
 }
 
 export interface PromisedStart extends Occurrence {
@@ -106,17 +163,27 @@ interface NamedTime {
   readonly precisionMs: number;
 }
 
-function hasComeTrue(message: ReceivedMessage, { atMs, precisionMs }: NamedTime, { starts, actions }: Observations): boolean {
+/** An attempt keeps the promise if something is in its way. A start may also wait for its turn behind another run. */
+function hasComeTrue(message: ReceivedMessage, { atMs, precisionMs }: NamedTime, seen: Observations): boolean {
+  const { starts, actions, conditions, serviceActivity } = seen;
+  const wasAttempted = serviceActivity.some((activity) => holdsAt(activity, atMs + precisionMs, 2 * precisionMs));
   const hasStarted = starts.some(
-    ({ schedule, serviceStartMs }) => schedule === (message.schedule ?? schedule) && Math.abs(serviceStartMs - atMs) <= precisionMs,
+    ({ schedule, serviceStartMs }) =>
+      schedule === (message.schedule ?? schedule) &&
+      serviceStartMs >= atMs - precisionMs &&
+      serviceStartMs <= atMs + (wasAttempted ? windowMs : precisionMs),
   );
-  if (!isRefusalNotice(message)) return hasStarted;
+  const changesMs = [...actions.map((action) => action.atMs), ...conditions.map(({ untilMs }) => untilMs)];
   // This warning exists so that the owner can prevent it from coming true.
-  return !hasStarted || actions.some((action) => action.atMs > message.atMs && action.atMs < atMs);
+  if (isRefusalNotice(message) && atMs - message.writtenAtMs <= dayMs)
+    return !hasStarted || changesMs.some((ms) => ms > message.writtenAtMs && ms < atMs);
+  const obstacles = conditions.filter((one) => one.preventsUpdate !== undefined && holdsAt(one, atMs));
+  if (hasStarted || obstacles.some(({ preventsUpdate }) => preventsUpdate?.includes(allMachines) === true)) return true;
+  return wasAttempted && (obstacles.length > 0 || lacksApproval(seen, atMs));
 }
 
 /** Reads the forms `2026-04-12 04:00`, `Sun 04:00` and `in 6 d 22 h`. A window such as `Sun 04:00-08:00` is no date. */
-function listNamedTimes({ text, atMs }: ReceivedMessage): readonly NamedTime[] {
+function listNamedTimes({ text, writtenAtMs: atMs }: ReceivedMessage): readonly NamedTime[] {
   const dates = [...text.matchAll(/(?<!--until '?)(\d{4}-\d\d-\d\d) (\d\d:\d\d)/g)].map(([, date, time]) => Date.parse(`${date}T${time}`));
   const weekdays = [...text.matchAll(/\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun) (\d\d:\d\d)(?!-)/g)].flatMap(
     ([, weekday = '', time = '']) =>

@@ -1,8 +1,14 @@
 /** What was observed during a simulated year. `targets.ts` judges it. */
 import type { NotificationKind, NotificationSeverity } from '../../src/model/notifications/message.ts';
+import type { SiteSchedule } from './schedules.ts';
+
+/** These stand for several machines in a condition. */
+export const allMachines = 'the site';
+export const allNodes = 'every node';
 
 export interface Occurrence {
   readonly atMs: number;
+  readonly untilMs?: number;
   readonly text: string;
 }
 
@@ -11,27 +17,56 @@ export interface Sample extends Occurrence {
 }
 
 /**
- * - `damage`: a run has left a service broken.
+ * - `damage`: a run has left a service or a node broken.
  * - `failure`: a part of the machine's update cannot succeed.
  * - `bad-release`: the newest version of a package breaks its service.
- * - `obstacle`: the nodes cannot be patched until a person acts.
+ * - `obstacle`: something is wrong that proxroll has not caused.
  * - `circumstance`: nothing is wrong, but proxroll may mention it.
  */
 export type ConditionKind = 'damage' | 'failure' | 'bad-release' | 'obstacle' | 'circumstance';
 
+export interface Interval {
+  readonly fromMs: number;
+  /** It is infinite until the interval has ended. */
+  untilMs: number;
+}
+
+/** Each list names the machines for which the condition is an obstacle of their own. */
+export interface ConditionEffects {
+  readonly preventsUpdate?: readonly string[];
+  readonly preventsRestart?: readonly string[];
+  readonly preventsBackup?: readonly string[];
+  readonly preventsMessages?: boolean;
+  /** A run is right to pause for it. */
+  readonly needsPerson?: boolean;
+  /** Its beginning and its end may call for a new approval. */
+  readonly changesPlan?: boolean;
+  /** Words that a message may contain only while the condition holds. */
+  readonly symptom?: string;
+  /** Another name by which a message may call the machine. */
+  readonly alias?: string;
+}
+
 /** Something that is true of a machine in the simulated world for a while. */
-export interface Condition {
+export interface Condition extends Interval, ConditionEffects {
   readonly kind: ConditionKind;
-  /** A node's name, or a guest's title such as `ct 110`. */
+  /** A node's name, a guest's title such as `ct 110`, or `allMachines`. */
   readonly machine: string;
   readonly text: string;
-  readonly fromMs: number;
-  /** It is infinite until the condition has ended. */
-  untilMs: number;
+}
+
+/** The time from the release of a security fix until a machine has reached the goal. */
+export interface Exposure extends Interval {
+  readonly machine: string;
+  readonly fix: string;
+  readonly goal: 'installed' | 'in use';
+  readonly needsApproval: boolean;
 }
 
 export interface ReceivedMessage {
   readonly atMs: number;
+  /** It is before `atMs` if the message had to wait for an outage to end. */
+  readonly writtenAtMs: number;
   readonly kind: NotificationKind;
   readonly severity: NotificationSeverity;
   readonly run?: string;
@@ -70,15 +105,31 @@ export class Observations {
   readonly lostBackups: Occurrence[] = [];
   readonly failedBackups: Occurrence[] = [];
   readonly brokenInvariants: Occurrence[] = [];
-  /** These hold the worst sample of each machine. */
-  readonly guestFixDays = new Map<string, Sample>();
-  readonly guestRestartDays = new Map<string, Sample>();
-  readonly haContainerRestartDays = new Map<string, Sample>();
-  readonly nodeFixDays = new Map<string, Sample>();
+  /** Crashes of proxroll, and errors of the simulation. */
+  readonly errors: Occurrence[] = [];
+  readonly exposures: Exposure[] = [];
+  readonly approvalsMs: number[] = [];
+  readonly serviceActivity: Interval[] = [];
+  /** The worst sample of each guest. */
   readonly copies = new Map<string, Sample>();
+
+  constructor(readonly schedules: readonly SiteSchedule[]) {}
 }
 
-/** Returns whether the condition holds at that time, or has ended less than `graceMs` before. */
-export function holdsAt({ fromMs, untilMs }: Condition, atMs: number, graceMs = 0): boolean {
+/** Returns whether the interval holds at that time, or has ended less than `graceMs` before. */
+export function holdsAt({ fromMs, untilMs }: Interval, atMs: number, graceMs = 0): boolean {
   return fromMs <= atMs && atMs < untilMs + graceMs;
+}
+
+export function isNode(machine: string): boolean {
+  return machine.startsWith('pve');
+}
+
+export function includesMachine(machines: readonly string[] | undefined, machine: string): boolean {
+  return machines?.some((other) => other === machine || other === allMachines || (other === allNodes && isNode(machine))) === true;
+}
+
+/** Lists the other conditions that keep proxroll from trying the update that would reveal a problem. */
+export function listConcealingConditions({ conditions }: Observations, problem: Condition): readonly Condition[] {
+  return conditions.filter((other) => other !== problem && includesMachine(other.preventsUpdate, problem.machine));
 }

@@ -1,79 +1,109 @@
-/** The owner, who reads the messages each morning and acts only if patching has stopped or needs an approval. */
+/** The owner, who approves plans and answers paused runs, often days late. They never start a run, so a lost start shows as a late fix. */
+import { RandomStream } from '../../sim/runtime/random.ts';
+import { readApprovedPlan } from '../../src/engine/planning/approval.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
-import type { EndEvent } from './life.ts';
-import { isFirstSunday, minuteMs, repeatDaily } from './local-time.ts';
-import { holdsAt, type Observations, type ReceivedMessage } from './observations.ts';
+import { isApprovalOutdated } from './fix-rules.ts';
+import { getDayNumber, isFirstSunday, repeatDaily } from './local-time.ts';
+import { holdsAt, includesMachine, type Observations } from './observations.ts';
+import type { RunRecorder } from './run-recorder.ts';
 import type { SimSystemd } from './systemd.ts';
 
+const answerDelaysInDays = [0, 0, 0, 1, 1, 2, 3, 5];
+
 export class Owner {
-  #isAway = false;
+  #absences = 0;
+  #reasonsNotToApprove = 0;
+  /** The day from which the owner means to approve a plan. */
+  #approvalDay = Infinity;
   #readCount = 0;
+  readonly #resumedRuns = new Set<string>();
 
   constructor(
     private readonly program: SimulatedProgram,
     private readonly systemd: SimSystemd,
+    private readonly recorder: RunRecorder,
     private readonly seen: Observations,
+    private readonly seed: number,
     private readonly note: (text: string) => void,
   ) {
-    repeatDaily(program.clock, '09:00', () => void this.#readMessages());
+    repeatDaily(program.clock, '09:00', (day) => void this.#beginDay(day));
   }
 
-  goAway(): EndEvent {
-    this.#isAway = true;
-    return () => void (this.#isAway = false);
+  goAway(): () => void {
+    this.#absences++;
+    return () => void this.#absences--;
   }
 
-  removeSetting(text: string): void {
-    if (!this.program.config.includes(text)) throw new Error(`the configuration has no ${text}`);
-    this.program.config = this.program.config.replace(text, '');
+  stopApproving(): () => void {
+    this.#reasonsNotToApprove++;
+    return () => void this.#reasonsNotToApprove--;
   }
 
-  /** Approves the plan of the monthly schedule on the Wednesday before each of its runs. */
-  approveMonthly(onApproval: () => Promise<void>): void {
-    repeatDaily(this.program.clock, '14:00', (day) => {
-      if (isFirstSunday(day + 4)) void this.#approve().then(onApproval);
-    });
+  /** Only damage to a node needs a person. For any other pause, a retry or a skip would have done. A second pause is cancelled. */
+  async answerPause(): Promise<void> {
+    const pause = this.recorder.findPauseForPerson();
+    if (pause === undefined) return;
+    const isNeeded = this.seen.conditions.some((condition) => condition.needsPerson === true && holdsAt(condition, pause.atMs));
+    this.seen.actions.push({ atMs: pause.atMs, text: `answers the pause ${pause.text}`, isNeeded });
+    if (this.#resumedRuns.has(pause.run)) this.recorder.recordCancelRequest(pause.run);
+    await this.#type(...(this.#resumedRuns.has(pause.run) ? ['cancel'] : ['resume', '--now']));
+    this.#resumedRuns.add(pause.run);
   }
 
+  async #beginDay(day: number): Promise<void> {
+    const { clock, config } = this.program;
+    if (config.includes('approved-plans') && isFirstSunday(day + 4)) this.#approvalDay = this.#drawAnswerDay(day);
+    const isUnusable = this.seen.conditions.some(
+      (one) => holdsAt(one, clock.now()) && one.preventsMessages === true && one.kind === 'obstacle',
+    );
+    if (this.#absences > 0 || isUnusable) return;
+    const pause = this.recorder.findPauseForPerson();
+    if (pause !== undefined && day >= this.#drawAnswerDay(getDayNumber(pause.atMs))) await this.answerPause();
+    this.#readMessages(day);
+    if (day >= this.#approvalDay && this.#reasonsNotToApprove === 0) await this.#approve();
+  }
+
+  /** If a warning asks for it, the owner renews an approval that their own changes have outdated. */
+  #readMessages(day: number): void {
+    const { messages, approvalsMs } = this.seen;
+    const approvedAtMs = approvalsMs.at(-1) ?? Infinity;
+    const isAsked = messages
+      .slice(this.#readCount)
+      .some(
+        ({ atMs, severity, text }) =>
+          severity !== 'info' && text.includes('proxroll approve') && isApprovalOutdated(this.seen, approvedAtMs, atMs),
+      );
+    this.#readCount = messages.length;
+    if (isAsked) this.#approvalDay = Math.min(this.#approvalDay, this.#drawAnswerDay(day));
+  }
+
+  /** Without a plan, the owner tries again on the next day. That is needless unless every node has an obstacle. */
   async #approve(): Promise<void> {
-    this.#recordAction('approves the monthly plan', true);
-    const digest = /--plan (\w{12})/.exec(await this.#type('plan', '--schedule', 'monthly'))?.[1];
-    if (digest === undefined) this.#recordAction('has to find out why there is no plan to approve', false);
-    else await this.#type('approve', digest);
+    const { world, clock, disk } = this.program;
+    const atMs = clock.now();
+    const plan = await this.#type('plan', '--schedule', 'monthly');
+    const digest = /--plan (\w{12})/.exec(plan.output)?.[1];
+    const result = digest === undefined ? plan : await this.#type('approve', digest);
+    if (result.exit !== 0) {
+      const obstacles = this.seen.conditions.filter((condition) => holdsAt(condition, atMs));
+      const isNeeded = world.nodes.every(({ name }) => obstacles.some(({ preventsUpdate }) => includesMachine(preventsUpdate, name)));
+      const reason = /^\s*(?:blocke[rd]|error)\b.*/im.exec(result.output)?.[0].trim() ?? `exit code ${result.exit}`;
+      return void this.seen.actions.push({ atMs, text: `gets no plan to approve: ${reason}`, isNeeded });
+    }
+    this.#approvalDay = Infinity;
+    this.seen.approvalsMs.push(atMs);
+    this.seen.actions.push({ atMs, text: 'approves the monthly plan', isNeeded: true });
+    this.recorder.approvedPlan = (await readApprovedPlan(disk.open(), 'monthly'))?.plan;
   }
 
-  async #readMessages(): Promise<void> {
-    if (this.#isAway) return;
-    const requests = this.seen.messages.slice(this.#readCount).filter(needsPerson);
-    this.#readCount = this.seen.messages.length;
-    for (const message of new Map(requests.map((request) => [request.schedule, request])).values()) await this.#answer(message);
+  /** Each day has its own stream, so that a replay of some days draws the same delays. */
+  #drawAnswerDay(day: number): number {
+    return day + new RandomStream(`${this.seed}/answers/${day}`, false).pick(answerDelaysInDays);
   }
 
-  /** The world decides whether the action was needed: the message must name a machine that really is in the way. */
-  async #answer({ kind, subject, text, atMs }: ReceivedMessage): Promise<void> {
-    const { world, clock } = this.program;
-    const obstacle = this.seen.conditions.find((one) => one.kind === 'obstacle' && holdsAt(one, atMs) && text.includes(one.machine));
-    this.#recordAction(`answers "${subject}"`, obstacle !== undefined);
-    if (kind !== 'paused') return;
-    const vmid = /qm stop (\d+)/.exec(text)?.[1];
-    if (vmid !== undefined) world.guests.halt(world.guest(Number(vmid)), 'operator');
-    await clock.sleep(minuteMs);
-    await this.#type('resume');
+  async #type(...argv: readonly string[]): ReturnType<SimSystemd['run']> {
+    const result = await this.systemd.run(argv);
+    this.note(`proxroll ${argv.join(' ')} exits with ${result.exit}\n${result.output}`);
+    return result;
   }
-
-  #recordAction(text: string, isNeeded: boolean): void {
-    this.note(`the owner ${text}`);
-    this.seen.actions.push({ atMs: this.program.clock.now(), text, isNeeded });
-  }
-
-  async #type(...argv: readonly string[]): Promise<string> {
-    const { exit, output } = await this.systemd.run(argv);
-    this.note(`proxroll ${argv.join(' ')} exits with ${exit}\n${output}`);
-    return output;
-  }
-}
-
-/** A run that waits for its window is only a warning. */
-function needsPerson({ kind, severity }: ReceivedMessage): boolean {
-  return kind === 'paused' ? severity === 'error' : ['blocked', 'failed', 'unhealthy'].includes(kind) && severity !== 'info';
 }

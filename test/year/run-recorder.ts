@@ -4,7 +4,7 @@
  */
 import { parse } from 'yaml';
 import { logSimRejections } from '../../sim/cluster/rejections.ts';
-import type { AgentProcessStart, RunHistory, TimedJournalEvent } from '../../sim/invariants/history.ts';
+import type { AgentProcessStart, OperatorRequest, RunHistory, TimedJournalEvent } from '../../sim/invariants/history.ts';
 import { listBrokenInvariants } from '../../sim/invariants/index.ts';
 import { getStepCausingEvent } from '../../sim/invariants/journal.ts';
 import { findWrittenSchedule, flattenSchedule } from '../../sim/invariants/schedule-settings.ts';
@@ -14,7 +14,8 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
-import type { Observations, RunStart } from './observations.ts';
+import type { Observations, Occurrence, RunStart } from './observations.ts';
+import { renamedSuffix } from './schedules.ts';
 import { ownNode, type ProcessResult, type ServiceStart } from './systemd.ts';
 
 interface RecordedRun {
@@ -23,6 +24,8 @@ interface RecordedRun {
   readonly config: AgentProcessStart['config'];
   readonly journal: TimedJournalEvent[];
   readonly processes: AgentProcessStart[];
+  readonly approvedPlan: Plan | undefined;
+  readonly requests: OperatorRequest[];
   readonly holders: Map<number, string | undefined>;
   /** The nodes that a waiting run had in HA maintenance when this one began. That run answers for them. */
   readonly maintenance: readonly string[];
@@ -39,14 +42,26 @@ export class RunRecorder {
   approvedPlan: Plan | undefined;
   #service: ServiceStart = { atMs: 0, by: 'timer' };
   #run: RecordedRun | undefined;
-  readonly #waiting: WaitingRun[] = [];
+  readonly #waiting = new Map<string, WaitingRun>();
 
   constructor(
     private readonly program: SimulatedProgram,
     private readonly seen: Observations,
   ) {
-    program.onRunEvent = (event) => this.#recordRunEvent(event);
+    program.onRunEvent = (event, id) => this.#recordRunEvent(event, id);
     program.world.log.listen((fact) => this.#recordFact(fact));
+  }
+
+  findPauseForPerson(): (Occurrence & { readonly run: string }) | undefined {
+    return [...[...this.#waiting.values()].map(({ run }) => run), this.#run ?? []].flat().flatMap(({ id, journal }) => {
+      const last = journal.filter(({ event }) => /^run\.(paused|resumed|abandoned)$/.test(event.type)).at(-1);
+      if (last?.event.type !== 'run.paused' || last.event.code === 'window.closed') return [];
+      return [{ run: id, atMs: last.atMs, text: `${last.event.code}: ${last.event.headline}` }];
+    })[0];
+  }
+
+  recordCancelRequest(id: string): void {
+    (this.#waiting.get(id)?.run ?? this.#run)?.requests.push({ atMs: this.program.clock.now(), kind: 'cancel' });
   }
 
   recordChange(): void {
@@ -55,22 +70,29 @@ export class RunRecorder {
 
   recordServiceStart(start: ServiceStart): void {
     this.#service = start;
+    this.seen.serviceActivity.push({ fromMs: start.atMs, untilMs: Infinity });
   }
 
   recordServiceEnd({ output }: ProcessResult): void {
+    for (const activity of this.seen.serviceActivity.slice(-1)) activity.untilMs = this.program.clock.now();
+    this.checkEndedRun(output);
+  }
+
+  checkEndedRun(output: string): void {
     const run = this.#run;
     if (run === undefined) return;
     const atMs = this.program.clock.now();
     for (const process of run.processes) process.endedAtMs ??= atMs;
     if (!run.journal.some(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned')) return;
-    this.seen.brokenInvariants.push(...listBrokenInvariants(this.#buildHistory(run, output)).map((text) => ({ atMs, text })));
     this.#run = undefined;
+    this.seen.brokenInvariants.push(...listBrokenInvariants(this.#buildHistory(run, output)).map((text) => ({ atMs, text })));
   }
 
-  #recordRunEvent(event: RunEvent): void {
+  #recordRunEvent(event: RunEvent, id: string): void {
     const { world, clock } = this.program;
-    if (event.type === 'run.began') this.#run = this.#beginRun(event.run, event.schedule?.name ?? 'default');
-    const run = (this.#run ??= this.#continueWaitingRun());
+    if (event.type === 'run.began') this.#run = this.#beginRun(id, event.schedule?.name ?? 'default');
+    else if (this.#run?.id !== id) this.#run = this.#continueWaitingRun(id);
+    const run = this.#run;
     if (event.type === 'run.began' || event.type === 'run.resumed')
       this.#recordStart(run, event.type === 'run.began' ? 'began' : 'resumed');
     run.journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now(), by: ownNode, event });
@@ -85,7 +107,14 @@ export class RunRecorder {
     processes.push({ atMs, isStartedByTimer: by === 'timer', config });
     // A run that continues after the reboot of its own node has never stopped.
     if (kind === 'resumed' && by === 'boot' && journal.at(-1)?.event.type !== 'run.paused') return;
-    this.seen.starts.push({ run: id, schedule, kind, atMs, serviceStartMs, isByPerson: by === 'person' });
+    this.seen.starts.push({
+      run: id,
+      schedule: schedule.replace(renamedSuffix, ''),
+      kind,
+      atMs,
+      serviceStartMs,
+      isByPerson: by === 'person',
+    });
   }
 
   #recordFact({ event, index, atMs }: WorldLogEntry): void {
@@ -99,8 +128,7 @@ export class RunRecorder {
 
   #beginRun(id: string, schedule: string): RecordedRun {
     const { world } = this.program;
-    const earlier = this.#replaceLog([], []);
-    if (this.#run !== undefined) this.#waiting.push({ run: this.#run, ...earlier });
+    this.#replaceLog([], []);
     Object.assign(world.spec, { guests: Object.fromEntries(world.guests.all.map(({ vmid, spec }) => [vmid, spec])) });
     Object.assign(world.spec, { guests: captureWorldSpec(world).guests });
     for (const guest of world.guests.all) {
@@ -111,32 +139,44 @@ export class RunRecorder {
         Object.assign(guest, { spec: { ...guest.spec, inside: { ...guest.spec.inside, services: guest.inside.services } } });
     }
     logSimRejections(world);
-    const written = parse(this.program.config) as RecordedRun['config'];
+    const written = (parse(this.program.config) ?? {}) as RecordedRun['config'];
     const config = flattenSchedule(written, findWrittenSchedule(written, schedule));
     const maintenance = [...world.ha.nodes.values()].flatMap(({ name, requested }) => (requested ? name : []));
-    return { id, schedule, config, journal: [], processes: [], holders: new Map(), maintenance };
+    return {
+      id,
+      schedule,
+      config,
+      journal: [],
+      processes: [],
+      requests: [],
+      holders: new Map(),
+      maintenance,
+      approvedPlan: this.approvedPlan,
+    };
   }
 
-  #continueWaitingRun(): RecordedRun {
-    const waiting = this.#waiting.pop();
-    if (waiting === undefined) throw new Error('the service has journaled an event, but no run is unfinished');
+  #continueWaitingRun(id: string): RecordedRun {
+    const waiting = this.#waiting.get(id);
+    if (waiting === undefined) throw new Error(`an event was journaled for run ${id}, which is not unfinished`);
+    this.#waiting.delete(id);
     this.#replaceLog(waiting.facts, waiting.commands);
     logSimRejections(this.program.world);
     return waiting.run;
   }
 
-  /** Returns the log that was replaced. */
-  #replaceLog(facts: WaitingRun['facts'], commands: WaitingRun['commands']): Omit<WaitingRun, 'run'> {
+  /** An unfinished run keeps the log that is replaced. */
+  #replaceLog(facts: WaitingRun['facts'], commands: WaitingRun['commands']): void {
     const { log, backups } = this.program.world;
     backups.forgetHistory();
-    return { facts: log.entries.splice(0, Infinity, ...facts), commands: log.commands.splice(0, Infinity, ...commands) };
+    const earlier = { facts: log.entries.splice(0, Infinity, ...facts), commands: log.commands.splice(0, Infinity, ...commands) };
+    if (this.#run !== undefined) this.#waiting.set(this.#run.id, { run: this.#run, ...earlier });
   }
 
-  #buildHistory({ id, config, journal, processes, holders, maintenance }: RecordedRun, output: string): RunHistory {
+  #buildHistory({ id, config, journal, processes, requests, holders, maintenance, approvedPlan }: RecordedRun, output: string): RunHistory {
     const { world, clock, disk } = this.program;
     const text = disk.files.get(`runs/${id}/journal.jsonl`);
     if (text === undefined) throw new Error(`run ${id} has left no journal`);
-    const approvals = this.approvedPlan === undefined ? [] : [{ journalLength: 0, plan: this.approvedPlan }];
+    const approvals = approvedPlan === undefined ? [] : [{ journalLength: 0, plan: approvedPlan }];
     return {
       world,
       facts: world.log.entries,
@@ -147,7 +187,7 @@ export class RunRecorder {
       finished: journal.some(({ event }) => event.type === 'run.finished'),
       endMs: clock.now(),
       stuck: false,
-      requests: [],
+      requests,
       handovers: [],
       admission: { isTimer: true, isConfirmed: false, approvals },
       config: configSchema.parse(config),

@@ -1,25 +1,43 @@
-/** The manual's pair of schedules, which every site uses: `daily 03:00`, and `first sunday 04:00` with the window `sun 04:00-08:00`. */
-import { getDayNumber, isFirstSunday, isSunday, toInstantMs } from './local-time.ts';
+/** Reads the schedules of a configuration without proxroll's own code, which is under test. It knows the forms that the sites use. */
+import { parse } from 'yaml';
+import { hourMs, isFirstSunday, isSunday, toInstantMs } from './local-time.ts';
 
-interface SiteSchedule {
+export interface SiteSchedule {
   readonly name: string;
   readonly time: string;
   readonly isDueOn: (day: number) => boolean;
-  /** A run may begin or continue until this time, on the days that `mayContinueOn` accepts. */
-  readonly latestTime: string;
-  readonly mayContinueOn: (day: number) => boolean;
+  readonly isNightly: boolean;
 }
 
-export const siteSchedules: readonly SiteSchedule[] = [
-  // This schedule has no window. Its start may wait for a few hours behind a backup or another run.
-  { name: 'nightly', time: '03:00', isDueOn: () => true, latestTime: '07:00', mayContinueOn: () => false },
-  { name: 'monthly', time: '04:00', isDueOn: isFirstSunday, latestTime: '08:00', mayContinueOn: isSunday },
-];
+/** The length of every site's Sunday window, and the time for which a start without a window may wait behind a backup or another run. */
+export const windowMs = 4 * hourMs;
 
-export function isStartAllowed(name: string, kind: 'began' | 'resumed', atMs: number): boolean {
-  const schedule = siteSchedules.find((other) => other.name === name);
-  if (schedule === undefined) return false;
-  const day = getDayNumber(atMs);
-  const isAllowedDay = kind === 'began' ? schedule.isDueOn(day) : schedule.mayContinueOn(day);
-  return isAllowedDay && atMs >= toInstantMs(day, schedule.time) && atMs < toInstantMs(day, schedule.latestTime);
+/** The owner renames a schedule by appending this. Observations keep the original name. */
+export const renamedSuffix = '-guests';
+
+const dayFilters: Readonly<Record<string, SiteSchedule['isDueOn']>> = { daily: () => true, sun: isSunday, 'first sunday': isFirstSunday };
+
+interface WrittenStarts {
+  readonly schedule?: string | readonly string[];
+  readonly schedules?: Readonly<Record<string, WrittenStarts>>;
+}
+
+export function readSiteSchedules(config: string): readonly SiteSchedule[] {
+  const { schedules, schedule = schedules === undefined ? 'sun 04:00' : [] } = (parse(config) ?? {}) as WrittenStarts;
+  return Object.entries<WrittenStarts>({ default: { schedule }, ...schedules }).flatMap(([name, entry]) =>
+    [entry.schedule ?? []].flat().map((text) => {
+      const isDueOn = dayFilters[text.slice(0, -6)];
+      if (isDueOn === undefined) throw new Error(`the simulated timer does not know the schedule "${text}"`);
+      return { name, time: text.slice(-5), isDueOn, isNightly: text.startsWith('daily') };
+    }),
+  );
+}
+
+/** Returns the start of the nodes' window on a Sunday. */
+export function getWindowStartMs(day: number): number {
+  return toInstantMs(day, '04:00');
+}
+
+export function listDays(first: number, last: number): readonly number[] {
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }

@@ -1,114 +1,148 @@
 /** Installs proxroll on a reference site, turns its timer on, and lets the site's calendar pass. */
-import type { WorldSpec } from '../../sim/world/spec.ts';
 import { setJournalCacheSize } from '../../src/engine/journal/journal.ts';
-import { readApprovedPlan } from '../../src/engine/planning/approval.ts';
 import { formatNotificationSubject, formatPlainTextBody, type NotificationMessage } from '../../src/model/notifications/message.ts';
+import { MailError } from '../../src/ports/mail.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
-import { readSite } from '../sites/sites.ts';
-import { keptBackups, startBackupJob, type BackupJob } from './backup-job.ts';
-import { calendars, type CalendarEvent, type YearSiteName } from './calendars.ts';
+import { startBackupJob } from './backup-job.ts';
+import { formatEvent, getEventKind, type CalendarEvent } from './calendar.ts';
 import { Life } from './life.ts';
-import { formatLocalTime, repeatDaily, timeZone, toInstantMs, withSiteTimeZone } from './local-time.ts';
+import { dayMs, formatLocalTime, hourMs, repeatDaily, toInstantMs, withSiteTimeZone } from './local-time.ts';
 import { Observations, type ReceivedMessage } from './observations.ts';
 import { Owner } from './owner.ts';
-import { Repositories } from './repositories.ts';
 import { RunRecorder } from './run-recorder.ts';
+import { readSiteSchedules, renamedSuffix } from './schedules.ts';
+import { receiverOrigin, type YearSite } from './sites.ts';
 import { ownNode, SimSystemd } from './systemd.ts';
-import { judgeYear, type YearFigure } from './targets.ts';
 import { WorldSampler } from './world-sampler.ts';
 
-const receiverOrigin = 'https://ntfy.example.org';
-const commonConfig = `time_zone: ${timeZone}
-receivers:
-  phone: { kind: ntfy, topic: simulated-topic-0123456789, server: '${receiverOrigin}' }
-`;
-
-/** @param writeDiary Receives each event, message and output as it happens. */
-export async function simulateDays(site: YearSiteName, days: number, writeDiary?: (entry: string) => void): Promise<readonly YearFigure[]> {
-  const { config, backupJob } = calendars[site];
-  const program = await SimulatedProgram.make({
-    world: buildWorld(site, backupJob),
-    ownNode,
-    config: `${config}${commonConfig}`,
-    services: { [receiverOrigin]: () => ({ status: 200, headers: {}, body: '{}' }) },
-  });
-  const { clock } = program;
-  const note = (text: string): void => writeDiary?.(`${formatLocalTime(clock.now())}  ${text.trimEnd().replaceAll(/\n+/g, '\n    ')}\n`);
-  setJournalCacheSize(80);
-  return withSiteTimeZone(async () => {
-    const seen = new Observations();
-    // The owner has made backups for some weeks before proxroll is installed.
-    startBackupJob(program.world, backupJob, seen);
-    await clock.pass(toInstantMs(0, '13:00') - clock.now());
-    startSite(site, program, seen, note);
-    seen.endMs = toInstantMs(days, '13:00');
-    await clock.pass(seen.endMs - clock.now());
-    return judgeYear(seen);
-  }).finally(() => setJournalCacheSize(1));
+export interface YearOptions {
+  readonly site: YearSite;
+  /** It shifts the releases, and draws the owner's late answers. */
+  readonly seed: number;
+  readonly events: readonly CalendarEvent[];
+  /** proxroll is installed on this day. Earlier events that still last begin on it. */
+  readonly firstDay: number;
+  readonly days: number;
+  /** Receives each event, message and output as it happens. */
+  readonly writeDiary?: ((entry: string) => void) | undefined;
 }
 
-function startSite(site: YearSiteName, program: SimulatedProgram, seen: Observations, note: (text: string) => void): void {
-  const { config, events } = calendars[site];
-  const { world, clock, disk } = program;
+const internalErrorExit = 1;
+/** Proxmox VE also rotates its task index. */
+const keptTasks = 1500;
+
+export async function simulateDays(options: YearOptions): Promise<Observations> {
+  const { site, firstDay, days } = options;
+  const seen = new Observations(readSiteSchedules(site.config));
+  const sendMail = (): Promise<void> =>
+    canDeliver(seen) ? Promise.resolve() : Promise.reject(new MailError('unreachable', 'connection refused'));
+  const program = await SimulatedProgram.make({
+    world: { ...site.world },
+    ownNode,
+    config: site.config,
+    services: { [receiverOrigin]: () => ({ status: canDeliver(seen) ? 200 : 503, headers: {}, body: '{}' }) },
+    mail: { send: sendMail, probe: sendMail },
+  });
+  const passUntil = (day: number): Promise<void> => program.clock.pass(toInstantMs(day, '13:00') - program.clock.now());
+  setJournalCacheSize(80);
+  await withSiteTimeZone(async () => {
+    // The owner has made backups for some weeks before proxroll is installed.
+    await passUntil(firstDay - 25);
+    startBackupJob(program.world, site.backupJob, seen);
+    await passUntil(firstDay);
+    startSite(options, program, seen);
+    await passUntil(firstDay + days);
+    seen.endMs = program.clock.now();
+  }).finally(() => setJournalCacheSize(1));
+  return seen;
+}
+
+function canDeliver({ conditions }: Observations): boolean {
+  return !conditions.some(({ preventsMessages, untilMs }) => preventsMessages === true && untilMs === Infinity);
+}
+
+function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, program: SimulatedProgram, seen: Observations): void {
+  const { world, clock } = program;
+  const note = (text: string): void => writeDiary?.(`${formatLocalTime(clock.now())}  ${text.trimEnd().replaceAll(/\n+/g, '\n    ')}\n`);
+  const recordError = (text: string): void => {
+    note(text);
+    seen.errors.push({ atMs: clock.now(), text });
+  };
+  const attempt = (title: string, action: () => void): void => {
+    try {
+      note(title);
+      action();
+    } catch (error) {
+      recordError(`${title.split('\n', 1).join('')}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
+    }
+  };
   const systemd = new SimSystemd(program);
-  const life = new Life(world, new Repositories(world), seen.conditions, note);
-  const owner = new Owner(program, systemd, seen, note);
   const recorder = new RunRecorder(program, seen);
+  const life = new Life(site, program, new Owner(program, systemd, recorder, seen, seed, note), seen, note);
   const sampler = new WorldSampler(life, seen);
   program.caller = 'root';
   program.onTold = (_receiver, notification) => {
-    const message = toReceivedMessage(notification, clock.now());
     sampler.sampleDamage();
+    if (!canDeliver(seen)) return;
+    const message = toReceivedMessage(notification, clock.now());
     seen.messages.push(message);
     note(`message (${message.kind}, ${message.severity}): ${message.text}`);
   };
   world.log.listen(({ isPrinted, subject, text }) => {
     if (isPrinted) note(`world: ${subject} ${text}`);
   });
-  life.onApplicationUpdate = () => recorder.recordChange();
+  life.recipes.onUpdate = () => recorder.recordChange();
   systemd.onServiceStart = (start) => recorder.recordServiceStart(start);
   systemd.onServiceEnd = (result) => {
-    note(`the service exits with ${result.exit}\n${result.output}`);
-    recorder.recordServiceEnd(result);
+    attempt(`the service exits with ${result.exit}\n${result.output}`, () => recorder.recordServiceEnd(result));
     sampler.sampleDamage();
     // A run makes the new copy before it deletes the old one, and the reboot of its own node can lie in between.
-    if (result.exit !== 'killed') sampler.sampleCopies();
+    if (result.exit === 'killed') return;
+    sampler.sampleCopies();
+    sampler.sampleFixes();
+  };
+  systemd.onProcessEnd = (argv, { exit, output }) => {
+    if (exit === internalErrorExit) recordError(`proxroll ${argv.join(' ')} has crashed: ${output.slice(-400)}`);
+    if (argv[0] === 'cancel') attempt('the run is cancelled', () => recorder.checkEndedRun(output));
   };
   const readStatus = async (): Promise<void> => {
     sampler.sampleDamage();
+    sampler.sampleFixes();
     const { exit, output } = await systemd.run(['status']);
     seen.statuses.push({ atMs: clock.now(), exit, text: output.replaceAll(/\s+/g, ' ') });
     note(`proxroll status exits with ${exit}\n${output}`);
   };
   repeatDaily(clock, '12:00', () => void readStatus());
-  repeatDaily(clock, '18:00', () => sampler.sampleFixes());
   repeatDaily(clock, '01:00', () => {
-    sampler.sampleFixes();
+    sampler.sampleSettings();
     program.figures.length = 0;
+    program.status.length = 0;
+    world.tasks.all.splice(0, world.tasks.all.length - keptTasks);
   });
-  if (config.includes('approved-plans'))
-    owner.approveMonthly(async () => {
-      recorder.approvedPlan = (await readApprovedPlan(disk.open(), 'monthly'))?.plan;
-    });
-  for (const event of events) scheduleEvent(event, life, owner);
-  life.repositories.startReleases();
+  for (const event of events) if (event.until >= firstDay) scheduleEvent(event, firstDay, life, attempt);
+  life.repositories.startReleases(seed * 37);
   systemd.enableTimers();
 }
 
-function scheduleEvent(event: CalendarEvent, life: Life, owner: Owner): void {
-  const { timers } = life.world;
-  const onDay = (day: number, action: () => void): void => void timers.after(toInstantMs(day, '19:00') - timers.now(), action);
-  onDay(event.day, () => ('happen' in event ? event.happen(life, owner) : onDay(event.until, event.begin(life, owner))));
-}
-
-/** The site's pending kernel is of another series, for which the timer waits. The kernels of the year take its place. */
-function buildWorld(site: YearSiteName, { storage }: BackupJob): WorldSpec {
-  const { world } = readSite(site);
-  const nodes = Object.entries(world.nodes).map(([name, { newKernel: _newKernel, ...node }]) => [name, node] as const);
-  const storages = Object.entries(world.storages ?? {}).map(
-    ([id, spec]) => [id, id === storage ? { ...spec, pruneBackups: `keep-last=${keptBackups}` } : spec] as const,
-  );
-  return { ...world, nodes: Object.fromEntries(nodes), storages: Object.fromEntries(storages) };
+function scheduleEvent(event: CalendarEvent, firstDay: number, life: Life, attempt: (title: string, action: () => void) => void): void {
+  const { world, repositories } = life;
+  const { name, subject, day, until, nodeNight } = event;
+  const kind = getEventKind(name);
+  const runAt = (atMs: number, title: string, action: () => void): void =>
+    void world.timers.after(atMs - world.timers.now(), () => {
+      const guest = world.guests.find(Number(subject));
+      // Nobody can touch a guest while its node is down.
+      if (guest !== undefined && world.node(guest.node).power !== 'up') runAt(world.timers.now() + dayMs, title, action);
+      else attempt(`${title} ${formatEvent(event)}`, action);
+    });
+  // The events of guests follow those of nodes, which have then had time to boot.
+  const getEveningMs = (on: number): number => toInstantMs(Math.max(on, firstDay), '19:00') + (/^\d/.test(subject) ? hourMs : 0);
+  if (nodeNight !== undefined && kind.needsReboot === true)
+    runAt(getEveningMs(nodeNight - 5), 'a kernel is released before', () => repositories.publishKernel());
+  runAt(getEveningMs(day), 'event', () => {
+    const end = kind.begin(life, subject);
+    if (end) runAt(getEveningMs(until), 'end of', end);
+  });
 }
 
 function toReceivedMessage(message: NotificationMessage, atMs: number): ReceivedMessage {
@@ -116,5 +150,15 @@ function toReceivedMessage(message: NotificationMessage, atMs: number): Received
   const failedMachines = (message.machines ?? []).flatMap(({ name, outcome }) =>
     outcome === 'failed' || outcome === 'unhealthy' ? [name] : [],
   );
-  return { ...message, atMs, subject, text: `${subject}\n${formatPlainTextBody(message)}`, failedMachines };
+  const writtenAtMs = atMs - message.atMs > hourMs ? message.atMs : atMs;
+  const schedule = message.schedule === undefined ? {} : { schedule: message.schedule.replace(renamedSuffix, '') };
+  return {
+    ...message,
+    ...schedule,
+    atMs,
+    writtenAtMs,
+    subject,
+    text: `${subject}\n${formatPlainTextBody(message)}`,
+    failedMachines,
+  };
 }

@@ -5,7 +5,7 @@ import { hangForever } from '../../sim/runtime/store.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 import { getDayNumber, repeatDaily, toInstantMs } from './local-time.ts';
-import { siteSchedules } from './schedules.ts';
+import { listDays, readSiteSchedules, type SiteSchedule } from './schedules.ts';
 
 export const ownNode = 'pve1';
 
@@ -22,8 +22,10 @@ export interface ServiceStart {
 export class SimSystemd {
   onServiceStart: (start: ServiceStart) => void = () => undefined;
   onServiceEnd: (result: ProcessResult) => void = () => undefined;
+  onProcessEnd: (argv: readonly string[], result: ProcessResult) => void = () => undefined;
   readonly #program: SimulatedProgram;
   readonly #killers = new Set<() => void>();
+  #schedules: readonly SiteSchedule[] = [];
   #cancelQueueTimer: (() => void) | undefined;
   #service = { isActive: false, exit: 0, startedAtMs: 0 };
 
@@ -41,8 +43,9 @@ export class SimSystemd {
   }
 
   enableTimers(): void {
-    const { clock } = this.#program;
-    for (const { time, isDueOn } of siteSchedules)
+    const { clock, config } = this.#program;
+    this.#schedules = readSiteSchedules(config);
+    for (const { time, isDueOn } of this.#schedules)
       repeatDaily(clock, time, (day) => {
         if (isDueOn(day)) clock.after(500, () => void this.#runService('timer'));
       });
@@ -78,6 +81,7 @@ export class SimSystemd {
     let output = '';
     this.#program.startedByTimer = isStartedByTimer;
     const exit = await Promise.race([this.#program.runProcess(argv, ports, (text) => (output += text)), killed]);
+    this.onProcessEnd(argv, { exit, output });
     kill();
     return { exit, output };
   }
@@ -127,8 +131,8 @@ export class SimSystemd {
 
   #findNextStartMs(): number {
     const nowMs = this.#program.clock.now();
-    const days = [getDayNumber(nowMs), getDayNumber(nowMs) + 1];
-    const starts = siteSchedules.flatMap(({ time, isDueOn }) => days.filter(isDueOn).map((day) => toInstantMs(day, time)));
-    return Math.min(...starts.filter((atMs) => atMs > nowMs));
+    const days = listDays(getDayNumber(nowMs), getDayNumber(nowMs) + 35);
+    const starts = this.#schedules.flatMap(({ time, isDueOn }) => days.filter(isDueOn).map((day) => toInstantMs(day, time)));
+    return starts.length === 0 ? 0 : Math.min(...starts.filter((atMs) => atMs > nowMs));
   }
 }

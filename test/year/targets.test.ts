@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toInstantMs, withSiteTimeZone } from './local-time.ts';
-import { Observations, type Condition, type ReceivedMessage, type RunStart } from './observations.ts';
+import { Observations, type Condition, type Exposure, type ReceivedMessage, type RunStart } from './observations.ts';
+import { readSiteSchedules } from './schedules.ts';
 import { formatMisses, judgeYear } from './targets.ts';
 
 function listMisses(observe: (seen: Observations) => void): Promise<readonly string[]> {
   return withSiteTimeZone(() => {
-    const seen = new Observations();
+    const seen = new Observations(
+      readSiteSchedules('schedules: { nightly: { schedule: daily 03:00 }, monthly: { schedule: first sunday 04:00 } }'),
+    );
     seen.endMs = toInstantMs(30, '12:00');
     observe(seen);
     return formatMisses(judgeYear(seen));
@@ -15,7 +18,18 @@ function listMisses(observe: (seen: Observations) => void): Promise<readonly str
 
 function buildMessage(day: number, text: string, fields: Partial<ReceivedMessage> = {}): ReceivedMessage {
   const atMs = toInstantMs(day, '03:10');
-  return { atMs, kind: 'finished', severity: 'warning', run: `run-${day}`, subject: text, text, failedMachines: [], ...fields };
+  return {
+    atMs,
+    writtenAtMs: atMs,
+    kind: 'finished',
+    severity: 'warning',
+    schedule: 'nightly',
+    run: `run-${day}`,
+    subject: text,
+    text,
+    failedMachines: [],
+    ...fields,
+  };
 }
 
 function buildCondition(kind: Condition['kind'], from: number, until: number): Condition {
@@ -30,20 +44,24 @@ function buildStart(schedule: string, kind: RunStart['kind'], day: number, time:
 test('allows a message when a problem begins, weekly and when it ends, and no other', async () => {
   const misses = await listMisses(({ conditions, messages }) => {
     conditions.push(buildCondition('failure', 0, 17));
-    messages.push(...[1, 8, 14, 15, 18, 25].map((day) => buildMessage(day, day === 18 ? 'resolved: ct 110' : 'ct 110')));
+    messages.push(...[1, 8, 14, 15, 18, 26].map((day) => buildMessage(day, day === 18 ? 'resolved: ct 110' : 'ct 110')));
   });
   assert.deepEqual(misses, [
-    'messages with no change and nothing new: day 14, Thu Apr 09 03:10: finished: ct 110',
-    'messages with no change and nothing new: day 25, Mon Apr 20 03:10: finished: ct 110',
+    'messages with no change and nothing new: day 14, Thu Apr 09 03:10: finished, warning: ct 110',
+    'messages with no change and nothing new: day 26, Tue Apr 21 03:10: finished, warning: ct 110',
   ]);
 });
 
-test('allows the messages of a run that changes something, but not their repetition', async () => {
+test('allows the result of a run that changes something, but neither its repetition nor a warning without a cause', async () => {
   const misses = await listMisses(({ changingRuns, messages }) => {
-    changingRuns.add('run-1');
-    messages.push(buildMessage(1, 'waits'), buildMessage(2, 'waits', { run: 'run-1' }));
+    const result = { run: 'run-1', schedule: 'monthly', severity: 'info' } as const;
+    changingRuns.add('run-1').add('run-3');
+    messages.push(buildMessage(1, 'done', result), buildMessage(2, 'done', result), buildMessage(3, 'patched'));
   });
-  assert.deepEqual(misses, ['messages with no change and nothing new: day 2, Sat Mar 28 03:10: finished: waits']);
+  assert.deepEqual(misses, [
+    'messages with no change and nothing new: day 2, Sat Mar 28 03:10: finished, info: done',
+    'messages with no change and nothing new: day 3, Sun Mar 29 03:10: finished, warning: patched',
+  ]);
 });
 
 test('allows no failed or skipped backup of the owner', async () => {
@@ -52,10 +70,11 @@ test('allows no failed or skipped backup of the owner', async () => {
 });
 
 test('allows neither a start nor a plain nightly success, even if the run changes something', async () => {
-  const misses = await listMisses(({ changingRuns, messages }) => {
+  const misses = await listMisses(({ changingRuns, conditions, messages }) => {
+    conditions.push(buildCondition('circumstance', 0, 0));
     const plain = { severity: 'info', schedule: 'nightly' } as const;
     changingRuns.add('run-1');
-    messages.push(buildMessage(1, 'begun', { kind: 'started' }), buildMessage(1, 'patched', plain));
+    messages.push(buildMessage(1, 'begun', { ...plain, kind: 'started' }), buildMessage(1, 'patched', plain));
     messages.push(buildMessage(1, 'resolved: ct 110', plain), buildMessage(1, 'all patched', { ...plain, schedule: 'monthly' }));
   });
   assert.deepEqual(misses, [
@@ -104,9 +123,77 @@ for (const time of ['on Sun 2026-04-12 04:00', 'on Sun 04:00', 'in 6 d 1 h'])
     const resumeOn = (day: number): Promise<readonly string[]> =>
       listMisses(({ starts, messages, changingRuns }) => {
         changingRuns.add('run-11');
-        messages.push(buildMessage(11, `continues ${time}`, { schedule: 'monthly' }));
+        messages.push(buildMessage(11, `continues ${time}`, { schedule: 'monthly', severity: 'info' }));
         starts.push(buildStart('monthly', 'resumed', day, '04:00'));
       });
     assert.deepEqual(await resumeOn(17), []);
     assert.match((await resumeOn(24)).join('\n'), /^dates in messages that did not come true: .* names day 17, Sun Apr 12 04:.0$/);
   });
+
+function buildExposure(machine: string, from: number, until: number, needsApproval = false): Exposure {
+  return {
+    machine,
+    fix: 'libssl',
+    goal: 'in use',
+    needsApproval,
+    fromMs: toInstantMs(from, '15:00'),
+    untilMs: toInstantMs(until, '04:30'),
+  };
+}
+
+async function listLateFixes(observe: (seen: Observations) => void): Promise<readonly string[]> {
+  return (await listMisses(observe))
+    .filter((miss) => /^(days until|approved windows)/.test(miss))
+    .map((miss) => miss.replace(/^.*?: /, ''));
+}
+
+test("stops a guest's clock for its own obstacle, but not for that of another", async () => {
+  const late = await listLateFixes(({ conditions, exposures }) => {
+    conditions.push({ ...buildCondition('obstacle', 1, 8), preventsUpdate: ['ct 110'] });
+    exposures.push(buildExposure('ct 110', 0, 10), buildExposure('ct 111', 0, 10));
+  });
+  assert.deepEqual(late, ['day 0, Thu Mar 26 15:00: ct 111 has not used the fix for libssl for 10 days']);
+});
+
+test('gives a node another week only if its obstacle has taken the window', async () => {
+  const late = await listLateFixes(({ conditions, exposures }) => {
+    const obstacle = buildCondition('obstacle', 9, 10);
+    conditions.push(
+      { ...obstacle, preventsUpdate: ['pve1'] },
+      { ...obstacle, untilMs: toInstantMs(10, '04:15'), preventsUpdate: ['pve2'] },
+    );
+    exposures.push(buildExposure('pve1', 4, 17), buildExposure('pve2', 4, 17));
+  });
+  assert.deepEqual(late, ['day 4, Mon Mar 30 15:00: pve2 has not used the fix for libssl for 13 days']);
+});
+
+test('expects an approved fix in the first window without an obstacle, and nothing of a late approval', async () => {
+  const approveOn = (day: number): Promise<readonly string[]> =>
+    listLateFixes(({ conditions, exposures, approvalsMs }) => {
+      approvalsMs.push(toInstantMs(day, '09:00'));
+      conditions.push({ ...buildCondition('obstacle', 9, 10), preventsUpdate: ['every node'] });
+      exposures.push(buildExposure('pve1', 4, 17, true), buildExposure('pve2', 4, 24, true), buildExposure('pve3', 7, 38, true));
+    });
+  assert.deepEqual(await approveOn(6), ['day 17, Sun Apr 12 04:00: pve2 has not used the fix for libssl after an approved window']);
+  assert.deepEqual(await approveOn(11), []);
+});
+
+test('requires status and a warning to show an overdue fix, even if an obstacle excuses it', async () => {
+  const misses = await listMisses(({ conditions, exposures, statuses }) => {
+    conditions.push({ ...buildCondition('obstacle', 0, 9), preventsUpdate: ['ct 110'] });
+    exposures.push(buildExposure('ct 110', 0, 10));
+    statuses.push({ atMs: toInstantMs(5, '12:00'), exit: 0, text: 'stale' }, { atMs: toInstantMs(6, '12:00'), exit: 6, text: 'stale' });
+  });
+  assert.deepEqual(misses, [
+    'false all-clears of status: day 5, Tue Mar 31 12:00: ct 110 has not used the fix for libssl, but status neither fails nor names it',
+    'problems without a message or reminder: day 6, Wed Apr 01 16:00: ct 110 has not used the fix for libssl',
+  ]);
+});
+
+test('allows no reminder of a cause that has ended', async () => {
+  const misses = await listMisses(({ conditions, messages }) => {
+    conditions.push({ ...buildCondition('obstacle', 0, 3), symptom: 'DEGRADED' });
+    messages.push(buildMessage(1, 'ct 110 DEGRADED'), buildMessage(8, 'ct 110 DEGRADED'));
+  });
+  assert.deepEqual(misses, ['warnings about a cause that has ended: day 8, Fri Apr 03 03:10: "DEGRADED" in "ct 110 DEGRADED"']);
+});

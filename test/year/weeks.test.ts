@@ -1,21 +1,44 @@
-/** The dense first weeks of each calendar. `npm run year -- SITE --days N --diary FILE` shows what has happened. */
+/** A few dense days on each site. `npm run year` draws a whole year from a seed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { EventName } from './calendar.ts';
+import { withSiteTimeZone } from './local-time.ts';
 import { simulateDays } from './simulate.ts';
-import { formatMisses } from './targets.ts';
+import { readYearSite, type YearSiteName } from './sites.ts';
+import { formatMisses, judgeYear } from './targets.ts';
 
-// Only the office gets as far as the monthly run and its next window, because node reboots are slow to simulate.
-for (const [site, days] of [
-  ['single-node', 9],
-  ['home-cluster', 7],
-  ['office', 18],
-] as const)
+type EventRow = readonly [name: EventName, subject: string, day: number, until: number];
+
+function testDays(site: YearSiteName, firstDay: number, days: number, rows: readonly EventRow[]): void {
   test(`${days} days on ${site} reach every target`, async () => {
-    const figures = await simulateDays(site, days);
-    assert.deepEqual(formatMisses(figures), []);
-    for (const exercised of ['runs that changed something', 'runs that met the backup job', 'rollbacks'])
-      assert.ok(
-        figures.some(({ what, value }) => what === exercised && value > 0),
-        `there were no ${exercised}`,
-      );
+    const events = rows.map(([name, subject, day, until]) => ({ name, subject, day, until }));
+    const seen = await simulateDays({ site: readYearSite(site), seed: 0, events, firstDay, days });
+    assert.deepEqual(await withSiteTimeZone(() => formatMisses(judgeYear(seen))), []);
+    assert.ok(seen.changingRuns.size > 0, 'no run changed anything');
+    assert.ok(seen.runsDuringBackup.size > 0, 'no run met the backup job');
+    assert.ok(seen.rollbacks.length > 0, 'no guest was rolled back');
   });
+}
+
+testDays('single-node', 0, 9, [
+  ['guest-key-expires', '118', 0, 14],
+  ['recipe-declines', '122', 1, 14],
+  ['bad-release', '112', 1, 12],
+  ['bad-release-without-snapshot', '121', 2, 12],
+  ['recipe-fails', '110', 4, 9],
+  ['recipe-fails', '111', 4, 9],
+  ['guest-created', '', 7, 60],
+]);
+
+// These days lie between two node runs, because those are slow to simulate.
+testDays('home-cluster', 3, 6, [
+  ['bad-release-without-snapshot', '121', 3, 20],
+  ['recipe-breaks', '112', 4, 9],
+  ['bad-release', '113', 5, 15],
+]);
+
+testDays('office', 4, 10, [
+  ['guest-key-expires', '115', 4, 147],
+  ['bad-release-without-snapshot', '112', 11, 13],
+  ['bad-release', '121', 11, 20],
+]);

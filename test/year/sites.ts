@@ -1,0 +1,59 @@
+/** The sites of the year: reference sites with the configurations that the manual recommends, or with none. */
+import assert from 'node:assert/strict';
+import type { GuestSpec, WorldSpec } from '../../sim/world/spec.ts';
+import { readTasks } from '../docs/task-blocks.ts';
+import { readSite, type SiteName } from '../sites/sites.ts';
+import { keptBackups, type BackupJob } from './backup-job.ts';
+import { isSunday, timeZone } from './local-time.ts';
+
+export const yearSiteNames = ['single-node', 'home-cluster', 'office', 'unconfigured'] as const;
+export type YearSiteName = (typeof yearSiteNames)[number];
+
+export const receiverOrigin = 'https://ntfy.example.org';
+
+export interface YearSite {
+  readonly name: YearSiteName;
+  readonly kind: 'home' | 'firm' | 'unconfigured';
+  readonly world: WorldSpec;
+  readonly config: string;
+  readonly backupJob: BackupJob;
+}
+
+export function readYearSite(name: YearSiteName): YearSite {
+  if (name === 'single-node' || name === 'home-cluster') {
+    const storage = name === 'single-node' ? 'usb-backup' : 'nas-backup';
+    const config = readRecommendedConfig('For a home').replaceAll('usb-backup', storage);
+    const isDueOn = (day: number): boolean => isSunday(day + 4) || (name === 'home-cluster' && day >= 180);
+    const backupJob = { storage, times: ['03:01', '02:58', '03:02'], isDueOn, excludedVmids: [101] };
+    return { name, kind: 'home', world: buildWorld(name, storage), config, backupJob };
+  }
+  const world = buildWorld('office', 'backup', { 113: { pool: 'databases' }, 121: { pool: 'linux' } });
+  const backupJob = { storage: 'backup', times: ['03:01', '02:59', '03:02'], isDueOn: () => true };
+  return name === 'office'
+    ? { name, kind: 'firm', world, config: readRecommendedConfig('For a firm'), backupJob }
+    : { name, kind: 'unconfigured', world, config: '', backupJob };
+}
+
+export function isGuestPatched({ kind }: YearSite, { inside, tags = [], status }: GuestSpec): boolean {
+  return kind !== 'unconfigured' && inside !== undefined && !tags.includes('frozen') && status !== 'stopped';
+}
+
+function readRecommendedConfig(heading: string): string {
+  const [block] = readTasks('docs/recommended.md').get(heading) ?? [];
+  assert.ok(block?.kind === 'config', `docs/recommended.md has no configuration under "${heading}"`);
+  return `${block.text}time_zone: ${timeZone}
+receivers:
+  phone: { kind: ntfy, topic: simulated-topic-0123456789, server: '${receiverOrigin}' }
+`;
+}
+
+/** The site's pending kernel is of another series, for which the timer waits. The kernels of the year take its place. */
+function buildWorld(site: SiteName, backupStorage: string, changes: Readonly<Record<string, Partial<GuestSpec>>> = {}): WorldSpec {
+  const { world } = readSite(site);
+  const nodes = Object.entries(world.nodes).map(([name, { newKernel: _newKernel, ...node }]) => [name, node] as const);
+  const guests = Object.entries(world.guests ?? {}).map(([vmid, guest]) => [vmid, { ...guest, ...changes[vmid] }] as const);
+  const storages = Object.entries(world.storages ?? {}).map(
+    ([id, spec]) => [id, id === backupStorage ? { ...spec, pruneBackups: `keep-last=${keptBackups}` } : spec] as const,
+  );
+  return { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests), storages: Object.fromEntries(storages) };
+}
