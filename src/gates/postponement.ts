@@ -6,7 +6,7 @@ export interface InterruptedRun {
   readonly isStartedByTimer: boolean;
   /** The nodes whose upgrade or reboot has begun. */
   readonly changedNodes: readonly string[];
-  /** Those of them that have not been seen to work since. */
+  /** Those of them that have not been seen to work since, or on which a guest has failed to start. */
   readonly unverifiedNodes: readonly string[];
   readonly temporaryChanges: readonly TemporaryChange[];
   /** True if a person has yet to review the first node. A new run would take another node for the first. */

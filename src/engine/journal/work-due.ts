@@ -2,12 +2,25 @@
 import type { RunState } from './run-state.ts';
 import { listUnpatchedMachines } from './unpatched-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 
 /** Returns true if the run has ended short of its work, for a cause that may pass. */
 export function leavesWorkDue(state: RunState): boolean {
-  if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined;
+  if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
+  if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
+    return true;
   return listUnpatchedMachines(state).some(({ subject, preventsSuccess }) => {
     const limit = findNodeLimit(state, subject);
     return preventsSuccess && limit !== undefined && limit.isLasting !== true;
   });
+}
+
+/** Only the checks show an obstacle before the drain. A retry for any other might restart the same guests in every window. */
+function hasDisruptedInVain({ postponed, guests, haActions, nodesDone }: RunState): boolean {
+  const turnBeganMs = nodesDone.filter(({ stage }) => stage === undefined).at(-1)?.atMs ?? 0;
+  const restartsMs = [
+    ...guests.flatMap(({ how, startedAtMs }) => (how === 'live' ? [] : startedAtMs)),
+    ...haActions.flatMap(({ restarted, atMs }) => (restarted === true ? atMs : [])),
+  ];
+  return postponed?.code !== 'check.blocked' && restartsMs.some((atMs) => atMs > turnBeganMs);
 }

@@ -25,14 +25,17 @@ export async function postponeIfHarmless(pause: PauseError, context: RunContext)
 }
 
 /** Returns true if the timer has started the run, and nothing suggests that the run has damaged anything. */
-export function isHarmless(pause: PauseError, context: RunContext): boolean {
+function isHarmless(pause: PauseError, context: RunContext): boolean {
   const before = context.state();
   // The code may show that the interrupted step has changed nothing.
   const state = applyJournalEntry(before, { v: 1, seq: 0, at: before.lastAtMs, event: toEvent(pause, before) });
+  const changedNodes = listChangedNodes(state);
+  const hasRefusedGuest = (node: string): boolean =>
+    state.guests.some(({ how, to, targetError }) => how === 'start' && to === node && targetError !== undefined);
   return mayPostponeRun(pause.code, pause.reason, {
     isStartedByTimer: state.trigger === 'timer' && state.handover === undefined,
-    changedNodes: listChangedNodes(state),
-    unverifiedNodes: listUnverifiedNodes(state),
+    changedNodes,
+    unverifiedNodes: [...listUnverifiedNodes(state), ...changedNodes.filter(hasRefusedGuest)],
     temporaryChanges: state.temporaryChanges,
     awaitsReview: context.runtime.config.after_first_node !== 'continue' && state.pauses.length === 0,
     wasLastHookAfter: state.hooks.at(-1)?.phase === 'after',
@@ -46,7 +49,7 @@ function toEvent(pause: PauseError, state: RunState): RunEvent {
 }
 
 /** The advice of a pause is about resuming or cancelling its run. */
-export function adviseNewRun({ code, reason }: PauseError, state: RunState): string {
+function adviseNewRun({ code, reason }: PauseError, state: RunState): string {
   const run = `proxroll ${formatCommandWithScope('run', state)}`;
   if (code === 'plan.moved') return `review the new plan: proxroll ${formatCommandWithScope('plan', state)}`;
   if (code === 'run.deadline') return `raise deadlines.run; to patch the remaining machines now: ${run}`;

@@ -23,5 +23,12 @@ export async function recordPlanning<T extends object>(
     stages: { ...runtime.stages, later },
     onSystemInspected: (machine, system) => void systems.set(machine, system),
   });
-  return { ...result, record: { systems: Object.fromEntries(systems), selections: Object.fromEntries(selections), ...omitUndefined({ reservations: runtime.config.reservations }) } };
+  return {
+    ...result,
+    record: {
+      systems: Object.fromEntries(systems),
+      selections: Object.fromEntries(selections),
+      ...omitUndefined({ reservations: runtime.config.reservations }),
+    },
+  };
 }

@@ -54,7 +54,7 @@ export async function executeStepsConcurrently(steps: readonly Step[], context: 
   if (failed !== undefined && !(await trySkipNodesWithoutPackages(steps, results, context))) throw failed.reason;
 }
 
-/** If another node has reached its repositories, the failure is no outage, and a run of the timer skips only the nodes that have not. */
+/** A run of the timer skips the nodes that cannot use their repositories, if that leaves it another node or machine to patch. */
 async function trySkipNodesWithoutPackages(
   steps: readonly Step[],
   results: readonly PromiseSettledResult<unknown>[],
@@ -70,7 +70,9 @@ async function trySkipNodesWithoutPackages(
     return { nodes: [node], skips: 'node' as const, headline, evidence, advice };
   });
   const succeeded = results.filter(({ status }) => status === 'fulfilled').length;
-  if (trigger !== 'timer' || succeeded === 0 || succeeded + limits.length < steps.length) return false;
+  const { stages, config } = context.runtime;
+  const hasMachines = stages.later.some((stage) => (stage.listConfiguredMachines?.(config, context.getClusterState()) ?? []).length > 0);
+  if (trigger !== 'timer' || (succeeded === 0 && !hasMachines) || succeeded + limits.length < steps.length) return false;
   for (const limit of limits) await context.record(toNodeLimitEvent(limit));
   return true;
 }
