@@ -74,7 +74,7 @@ node_programs=(node=nodejs npm=npm)
 package_programs=("${node_programs[@]}" dpkg-buildpackage=dpkg-dev dh=debhelper)
 quick_programs=("${node_programs[@]}" openssl=openssl jq=jq curl=curl git=git)
 # The tests use chromium for the report, tmux for the live view and zsh for its completion script.
-test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh
+test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh gpg=gpg gpg-agent=gpg-agent apt-ftparchive=apt-utils
   openssl=openssl jq=jq curl=curl git=git visudo=sudo sshd=openssh-server promtool=prometheus prometheus-node-exporter=prometheus-node-exporter)
 signing_programs=(gpg=gpg gpg-agent=gpg-agent)
 repository_programs=("${package_programs[@]}" "${signing_programs[@]}" apt-ftparchive=apt-utils)
@@ -168,7 +168,7 @@ check_style() {
   local status=0
   node_modules/.bin/oxlint || status=1
   node_modules/.bin/oxfmt --check || status=1
-  if command -v shellcheck >/dev/null; then shellcheck build.sh debian/make-repository .ci/run share/{after-service,arm-wake-timer,report-failure,*-web-*} test/runner/checkpoint || status=1; fi
+  if command -v shellcheck >/dev/null; then shellcheck build.sh debian/make-{,release-}repository .ci/run share/{after-service,arm-wake-timer,report-failure,*-web-*} test/runner/checkpoint || status=1; fi
   if command -v actionlint >/dev/null; then actionlint .github/workflows/*.yml || status=1; fi
   return "$status"
 }

@@ -1,6 +1,6 @@
 name: Check
 
-on: pull_request
+on: [pull_request, workflow_call]
 
 permissions:
   contents: read
