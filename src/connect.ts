@@ -90,7 +90,7 @@ export async function connect(
   });
   // A command that only reads saved runs skips the Proxmox VE check if such runs exist. They prove that this machine is a node, even if an
   // unfinished upgrade has broken its Proxmox tools.
-  if (scope === 'cluster' || !existsSync(`${stateFolder}/runs`))
+  if (scope === 'cluster' || (scope !== 'nothing' && !existsSync(`${stateFolder}/runs`)))
     await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
   const stop = new AbortController();
   let hasGracefulStop = false;

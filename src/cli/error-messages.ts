@@ -54,7 +54,7 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       headline: `${error.host} returned output that proxroll cannot parse`,
       evidence: `\`${error.command}\`, ${error.field}: ${error.evidence}`,
-      advice: 'run that command on the node yourself; if its output looks right, report a bug',
+      advice: 'run that command on the node yourself; if its output looks right, make a bug report: proxroll bundle',
       exit: Exit.blocked,
       code: 'unparsable-output',
     };

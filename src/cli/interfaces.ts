@@ -31,6 +31,7 @@ import type { PlanApproval } from '../engine/planning/approval.ts';
 import type { RunExecutionResult as Conducted } from '../engine/lifecycle/execute-run.ts';
 import type { ControlRequest } from '../engine/lifecycle/control-requests.ts';
 import type { LastRunStartAttempt } from '../engine/lifecycle/last-start.ts';
+import type { CheckRecording } from '../report/bundle/check/check-bundle.ts';
 import type { RunRequest } from '../engine/lifecycle/run-request.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import type { UnifiDeviceList } from '../stages/unifi/list-devices.ts';
@@ -128,8 +129,9 @@ export interface WebUiProcessDependencies {
 /**
  * Says what a CLI command needs access to. With `cluster`, the Proxmox VE tools must work. With `records`, only the files that runs have
  * saved on this node are needed, so the command still works if a failed upgrade has broken those tools.
+ * With `nothing`, it works even without any saved run.
  */
-export type CliRequiredAccess = 'cluster' | 'records' | 'records-without-secrets';
+export type CliRequiredAccess = 'cluster' | 'records' | 'records-without-secrets' | 'nothing';
 
 export interface DemoOptions {
   readonly seed: number;
@@ -142,6 +144,8 @@ export interface CliActions {
   check(): Promise<PlanResult>;
   /** Adds what would prevent a later reboot to the result of `check`. Returns `undefined` if there is nothing to predict. */
   checkReboots(checked: PlanResult): Promise<RebootReadiness | undefined>;
+  /** Runs the checks of the nodes, and returns their commands with the unfiltered answers. */
+  recordCheck(): Promise<CheckRecording>;
   /** Checks whether the cluster is ready for the next major release, and lists the commands for the upgrade. */
   checkRelease(): Promise<ReleaseAssessment>;
   /** Checks whether one guest is ready for the next Debian release, and lists the commands for the upgrade. */

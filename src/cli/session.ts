@@ -69,6 +69,11 @@ export class CliSession {
     return this.#connect(await this.readConfigFile(), 'records-without-secrets');
   }
 
+  /** Connects without checking this node, because that check may be what has failed. */
+  async connectForBugReport(): Promise<CliActions> {
+    return this.#connect(await this.readConfigFile(), 'nothing');
+  }
+
   /**
    * Connects for a command that controls a run. If the configuration is invalid, the default settings are used, so that a run can still be
    * paused after a bad edit to the file.

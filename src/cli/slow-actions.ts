@@ -9,6 +9,7 @@ const activityByAction = {
   check: inspecting,
   checkRelease: inspecting,
   checkGuestRelease: 'Inspecting the guest and trying the new repositories',
+  recordCheck: inspecting,
   observe: inspecting,
   planRollback: 'Planning the rollback',
   plan: 'Inspecting the machines and planning',

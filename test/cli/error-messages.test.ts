@@ -88,7 +88,8 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     [
       'proxroll: pve1 returned output that proxroll cannot parse',
       '    seen: `pvesh get /cluster/resources`, [3].vmid: expected number, received string',
-      '    next: run that command on the node yourself; if its output looks right, report a bug',
+      '    next: run that command on the node yourself; if its output looks right, make a bug report:',
+      '            proxroll bundle',
     ],
   ],
   [

@@ -62,7 +62,7 @@ const helps: readonly [argv: string, text: string][] = [
                             to undo them manually
       report [run]          show what a run did on each machine (default: the latest
                             run)
-      bundle <run>          archive a run for a bug report, with names, addresses
+      bundle [run]          write an archive for a bug report, with names, addresses
                             and secrets removed
 
     Set up guests, other machines and monitoring:

@@ -53,7 +53,7 @@ test('every command that reads records works without systemd and without /etc/pv
   const commands = [
     ...['history', 'history --json', 'history latest', 'history diff latest latest', 'history node pve2', 'history verify'],
     ...['status', 'status --json', 'status --follow', 'report', 'report --json', 'report --html', 'changes', 'bundle latest'],
-    ...['updates', 'updates pve2', 'explain ha', 'config show', 'config check'],
+    ...['updates', 'updates pve2', 'explain ha', 'config show', 'config check', 'bundle'],
   ];
   rescue.isUnmounted = true;
   for (const answer of [notBooted, inChroot, notInstalled]) {

@@ -170,7 +170,7 @@ export async function createMarkedSite({
       'service status': program.status.join(),
     }),
     readBundle: async () => {
-      assert.equal((await program.calls(['bundle', 'latest', '-o', 'bundle.tgz'])).exit, 0);
+      assert.equal((await program.calls(['bundle', '-o', 'bundle.tgz'])).exit, 0);
       return gunzipSync(program.written.get('bundle.tgz') ?? '').toString();
     },
   };

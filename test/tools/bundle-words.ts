@@ -1,11 +1,11 @@
 /**
- * Adds the words of the program's messages and the field names of its model to `src/report/bundle/source-words.ts`. It removes none,
- * because the journals of earlier releases still use them.
+ * Adds the words of the program's messages and parsers, and the field names of its model, to `src/report/bundle/source-words.ts`.
+ * It removes none, because the journals of earlier releases still use them.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
-import { sourceFieldNames, sourceWords } from '../../src/report/bundle/source-words.ts';
+import { sourceFieldNames, sourceOutputWords, sourceWords } from '../../src/report/bundle/source-words.ts';
 import { listWords, splitAtSpaces } from '../../src/report/bundle/tokens.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -31,14 +31,18 @@ function readSources(folder: string): readonly string[] {
 }
 
 /** esbuild drops comments and types, and turns templates into plain strings. */
-function listStringLiterals(source: string): readonly string[] {
-  const { code } = transformSync(source, {
+function compile(source: string): string {
+  return transformSync(source, {
     loader: 'ts',
     charset: 'utf8',
     minifyWhitespace: true,
     supported: { 'template-literal': false },
-  });
-  const stringOrRegExp = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|(?<=[(,=:!&|?[;{]|return)\/(?:\[(?:[^\]\\]|\\.)*\]|[^/\\\n]|\\.)+\//g;
+  }).code;
+}
+
+const stringOrRegExp = /"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|(?<=[(,=:!&|?[;{]|return)\/(?:\[(?:[^\]\\]|\\.)*\]|[^/\\\n]|\\.)+\//g;
+
+function listStringLiterals(code: string): readonly string[] {
   return Array.from(code.matchAll(stringOrRegExp), ([, double, single]) => double ?? single ?? '')
     .filter((text) => !/\.(ts|mjs)$/.test(text))
     .map((text) => text.replaceAll(/\\./g, ' '));
@@ -50,7 +54,8 @@ function formatList(known: string, found: readonly string[]): string {
 }
 
 const model = readSources('model').join('\n');
-const literals = folders.flatMap(readSources).flatMap(listStringLiterals);
+const compiled = folders.flatMap(readSources).map(compile);
+const literals = compiled.flatMap(listStringLiterals);
 // Some codes appear only in types, and `pluralize` builds most plurals.
 const typeLiterals = Array.from(model.matchAll(/[|:<] ?'([\w.:-]+)'/g), ([, text = '']) => text);
 const plurals = folders
@@ -59,12 +64,29 @@ const plurals = folders
 const words = [...literals, ...typeLiterals, ...plurals].flatMap(listWords).filter((word) => /^[a-z/][\w./+-]{0,59}$/.test(word));
 const fields = Array.from(model.matchAll(/\breadonly (\w+)\??:/g), ([, name = '']) => name);
 
+// A command's output keeps what a parser looks for, with a pattern or as a JSON key, and what the simulated commands print.
+const parsersAndCommands = ['clients', 'stages/pve/clients', '../sim/commands'].flatMap(readSources).map(compile);
+const messageWords = new Set(`${sourceWords} ${words.join(' ')}`.split(/[^a-z\d]+/));
+const outputWords = [
+  ...[...compiled, ...parsersAndCommands].flatMap((code) => code.match(stringOrRegExp) ?? []).filter((text) => !/\.(ts|mjs)"$/.test(text)),
+  ...parsersAndCommands.flatMap((code) => code.match(/(?<=[{,])(?:[a-z\d_]+|[A-Z]\w+|\w+(?=:(?:z\.|optionalJson|\w+Schema)))(?=:)/g) ?? []),
+]
+  .flatMap((text) =>
+    text
+      .replaceAll(/\\+./g, ' ')
+      .toLowerCase()
+      .split(/[^a-z\d]+/),
+  )
+  .filter((word) => /^[a-z].{0,39}$/.test(word) && !messageWords.has(word));
+
 writeFileSync(
   `${root}${target}`,
-  `/** The words of proxroll's own messages, and the field names of its model. \`npm run bundle-words\` generates this file. */
+  `/** The words of proxroll's own messages and parsers, and the field names of its model. \`npm run bundle-words\` generates this file. */
 
 export const sourceWords: string = ${formatList(sourceWords, words)};
 
 export const sourceFieldNames: string = ${formatList(sourceFieldNames, fields)};
+
+export const sourceOutputWords: string = ${formatList(sourceOutputWords, outputWords)};
 `,
 );

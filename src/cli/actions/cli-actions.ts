@@ -43,10 +43,8 @@ import {
   withoutMaintenanceWindows,
   type Runtime,
 } from '../../engine/runtime.ts';
-import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { assessRebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
@@ -56,18 +54,20 @@ import { Exit } from '../exit-codes.ts';
 import { remindOfDrainedNode } from './drain-reminder.ts';
 import { checkGuestReleaseUpgrade } from './check-guest-release.ts';
 import { checkReleaseUpgrade } from './check-release.ts';
+import { recordCheck } from './record-check.ts';
 import { followRunJournal } from './follow-run.ts';
 import { listClusterResources } from './list-resources.ts';
 import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
 import {
   addShortWindowFindings,
+  checkNodes,
+  checkReboots,
   toReadOnlyRuntime,
   performDryRun,
   planWithTimerLimits,
   predictTimerLimits,
   listClusterHoldFindings,
   discoverClusterAndBuildPlan,
-  buildPreflightCheckScope,
 } from './plan-cluster.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { assertNoOtherNodeIsDrained, findBlockingRun, listUnfinished } from '../unfinished-run.ts';
@@ -138,26 +138,16 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       by === 'timer' && schedule !== undefined
         ? holdsUpSchedule(state, schedule, runtime.config)
         : holdsUpRequest(state, { schedule, isDrain: globals.drain !== undefined }, runtime.config),
+    recordCheck: () => recordCheck(runtime),
     check: async () => {
       if ((globals.targets ?? globals.schedule) !== undefined) {
         const readOnly = toReadOnlyRuntime(await forNewRun());
         const planned = await discoverClusterAndBuildPlan(readOnly, { nodes: [], targets: globals.targets });
         return addShortWindowFindings(planned, readOnly, { kind: 'operator' });
       }
-      const clusterState = await discoverCluster(runtime);
-      const { nodes } = runtime.stages;
-      return flagStalePackageLists(runtime, {
-        cluster: clusterState,
-        findings: [
-          ...(await listClusterHoldFindings(runtime)),
-          ...nodes.check(clusterState, runtime.config, await buildPreflightCheckScope(runtime, [])),
-        ],
-        plan: nodes.plan(clusterState, runtime.config, []),
-      });
+      return checkNodes(runtime);
     },
-    // The temporary changes of an unfinished run would look like obstacles.
-    checkReboots: async (checked) =>
-      'run' in (await buildPreflightCheckScope(runtime, [])) ? undefined : assessRebootReadiness(checked, forSchedule().config),
+    checkReboots: (checked) => checkReboots(forSchedule(), checked),
     checkRelease: async () => checkReleaseUpgrade(runtime, await findBlockingRun(actions), globals.configFile),
     checkGuestRelease: async (target) => checkGuestReleaseUpgrade(runtime, target, await findBlockingRun(actions), globals.configFile),
     plan: async ({

@@ -13,6 +13,7 @@ import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listBackupSpaceWarnings } from '../../stages/os-patching/backup/space-warnings.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-conditions.ts';
+import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
 import { createUnknownNodeError, CommandRefusedError } from '../errors.ts';
@@ -47,6 +48,25 @@ export async function performDryRun(
     .map((machinePlan) => `${machinePlan.node}: ${machinePlan.steps.map((step) => step.kind).join(', ')}`)
     .join('; ');
   return { kind: 'dry-run', findings, plan, refused };
+}
+
+/** Checks and plans only the nodes, as `proxroll check` does without a target. */
+export async function checkNodes(runtime: Runtime): Promise<PlanResult> {
+  const cluster = await discoverCluster(runtime);
+  const { nodes } = runtime.stages;
+  return flagStalePackageLists(runtime, {
+    cluster,
+    findings: [
+      ...(await listClusterHoldFindings(runtime)),
+      ...nodes.check(cluster, runtime.config, await buildPreflightCheckScope(runtime, [])),
+    ],
+    plan: nodes.plan(cluster, runtime.config, []),
+  });
+}
+
+/** Predicts nothing during an unfinished run, whose temporary changes would look like obstacles. */
+export async function checkReboots(runtime: Runtime, checked: PlanResult): Promise<RebootReadiness | undefined> {
+  return 'run' in (await buildPreflightCheckScope(runtime, [])) ? undefined : assessRebootReadiness(checked, runtime.config);
 }
 
 /** Adds the finding for which a run with this plan would be refused if the windows of its schedule are too short. */
@@ -155,7 +175,7 @@ export async function listClusterHoldFindings({ ports: { shell, clock } }: Runti
  * Builds the input for the preflight checks. It includes the temporary changes made by an unfinished run, so that the checks do not report
  * those changes as problems.
  */
-export async function buildPreflightCheckScope(runtime: Runtime, only: readonly string[]) {
+async function buildPreflightCheckScope(runtime: Runtime, only: readonly string[]) {
   const unfinished = await findReadableUnfinishedRun(runtime);
   return {
     when: 'start' as const,

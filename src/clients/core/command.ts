@@ -31,7 +31,7 @@ export class UnparsableOutputError extends Error {
     readonly field: string,
     readonly evidence: string,
   ) {
-    super(`${host}: cannot parse ${field}: found ${evidence} (in the output of \`${command}\`)`);
+    super(`${host}: cannot parse ${field}: found ${evidence} (in the output of \`${command}\`; \`proxroll bundle\` makes a bug report)`);
   }
 }
 

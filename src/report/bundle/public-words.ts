@@ -8,7 +8,7 @@ const standardNames: ReadonlySet<string> = new Set([
   'the timer',
   ...splitAtSpaces(`
     any auto cluster host never node none proxroll root root@pam local local-lvm local-zfs rpool vmbr0 /boot /var corosync pve-cluster pve-guests pve-ha-crm pve-ha-lrm
-    pvedaemon pveproxy pvescheduler pvestatd /etc/proxroll/hold /etc/proxroll/maintenance`),
+    pvedaemon pveproxy pvescheduler pvestatd /etc/proxroll/hold /etc/proxroll/maintenance /var/lib/prometheus/node-exporter`),
 ]);
 
 /** The words of apt, dpkg, ssh, systemd and Proxmox VE that proxroll's own messages lack. */

@@ -194,7 +194,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'foreign.unparsable': {
     means: 'A command produced output that proxroll cannot parse. The pause message names the node and the command.',
-    fix: 'Run that command yourself and fix any errors that it reports. If its output looks normal, please file a bug report and patch this node manually.',
+    fix: 'Run that command yourself and fix any errors that it reports. If its output looks normal, please file a bug report with the archive from `proxroll bundle`, and patch this node manually.',
   },
   'window.closed': {
     means:

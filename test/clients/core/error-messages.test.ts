@@ -16,7 +16,7 @@ const cases: readonly (readonly [error: Error, message: string])[] = [
   [failedWith(''), 'pve3: a command failed without an error message (exit code 255 from `qm start 101`)'],
   [
     new UnparsableOutputError('pve3', 'cat /proc/uptime', 'uptime', 'hello'),
-    'pve3: cannot parse uptime: found hello (in the output of `cat /proc/uptime`)',
+    'pve3: cannot parse uptime: found hello (in the output of `cat /proc/uptime`; `proxroll bundle` makes a bug report)',
   ],
 ];
 for (const [error, message] of cases)

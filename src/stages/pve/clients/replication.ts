@@ -19,6 +19,8 @@ export interface ReplicationState {
   readonly isSyncing: boolean;
 }
 
+const jobRowPattern = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+(\d+)\s+(\S+)/;
+
 /**
  * Reads the replication jobs of the node's guests. pvesr prints times without a zone, so it runs in UTC. A job with an invalid time is
  * omitted, which makes the age of its replica unknown.
@@ -31,8 +33,9 @@ export const replicationStateQuery: Query<readonly ReplicationState[]> = textQue
     const [head, ...lines] = nonEmptyLines(stdout);
     // pvesr prints the heading even if there are no jobs.
     if (head === undefined || !/^JobID\s/.test(head)) throw createUnparsableOutputError(source, 'the heading', head);
+    if (lines.length > 0 && !lines.some((line) => jobRowPattern.test(line))) throw createUnparsableOutputError(source, 'a job', lines[0]);
     return lines.flatMap((line): ReplicationState[] => {
-      const [, job, last, failures, state] = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+(\d+)\s+(\S+)/.exec(line) ?? [];
+      const [, job, last, failures, state] = jobRowPattern.exec(line) ?? [];
       const lastSyncS = last === undefined ? undefined : parseSyncTime(last);
       return job === undefined || lastSyncS === undefined
         ? []
