@@ -6,9 +6,15 @@ export const runControlGroup: AreaGroup = {
   requiredPercent: 90,
   sources: [
     'src/engine/schedules/take-turns.ts',
+    'src/engine/schedules/update-queue.ts',
+    'src/engine/schedules/retries.ts',
     'src/engine/schedules/unfinished-runs.ts',
     'src/engine/run-context.ts',
     'src/engine/lifecycle/abandon-run.ts',
   ],
-  extraTests: {},
+  extraTests: {
+    'engine/schedules/update-queue': ['test/engine/schedules/take-turns.test.ts', 'test/cli/due-work.test.ts'],
+    'engine/schedules/retries': ['test/engine/schedules/take-turns.test.ts', 'test/cli/due-work.test.ts'],
+    'engine/schedules/take-turns': ['test/cli/due-work.test.ts'],
+  },
 };

@@ -16,7 +16,7 @@ export function checkSchedulesKept(history: RunHistory): string | undefined {
     parts.flatMap((part) => findRunWithExcess(part) ?? [])[0] ??
     findLostStart(runs, history) ??
     findUnscheduledRun(history) ??
-    findLateRun(history) ??
+    findLateRun(runs, history) ??
     findBrokenPromise(history)
   );
 }
@@ -99,6 +99,7 @@ function findLostStart(runs: readonly Run[], history: RunHistory): string | unde
   return lost && `schedule ${lost.schedule} was due at ${new Date(lost.atMs).toISOString()}, but never got its turn`;
 }
 
+/** A run that was refused or postponed, or has skipped a node for an obstacle, has not used up its start. */
 function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | undefined {
   if (timerStarts === undefined) return undefined;
   const counts = new Map<string, number>();
@@ -106,24 +107,35 @@ function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | unde
     if (event.type !== 'run.began' || event.trigger !== 'timer') continue;
     const name = event.schedule?.name ?? 'default';
     const count = (counts.get(name) ?? 0) + 1;
-    counts.set(name, count);
+    if (!journal.some((entry) => entry.run === event.run && leavesWork(entry.event))) counts.set(name, count);
     if (count > timerStarts.filter((start) => start.schedule === name && start.atMs <= atMs).length)
       return `the timer began run ${event.run} for schedule ${name}, which was not due`;
   }
   return undefined;
 }
 
+function leavesWork(event: TimedJournalEvent['event']): boolean {
+  return isEndWithoutPerson(event) || (event.type === 'warned' && event.limit !== undefined && event.limit.isLasting !== true);
+}
+
+function isEndWithoutPerson(event: TimedJournalEvent['event']): boolean {
+  return event.type === 'run.abandoned' && (event.refused ?? event.postponed) !== undefined;
+}
+
 const hourMs = 3_600_000;
 
 /** A cancellation releases no start. Without windows, which invariant 9 judges, a start waits four hours at most. */
-function findLateRun({ timerStarts = [], journal, processes }: RunHistory): string | undefined {
+function findLateRun(runs: readonly Run[], history: RunHistory): string | undefined {
+  const { timerStarts = [], journal, processes } = history;
   for (const { atMs, event } of journal) {
     if (event.type !== 'run.began' || event.trigger !== 'timer') continue;
     const process = processes.filter((candidate) => candidate.atMs <= atMs).at(-1);
     const due = timerStarts.filter((start) => start.schedule === (event.schedule?.name ?? 'default') && start.atMs <= atMs).at(-1);
     if (due === undefined || process === undefined) continue;
-    const meanwhile = journal.filter((entry) => due.atMs < entry.atMs && entry.atMs < atMs).map((entry) => entry.event);
-    if (meanwhile.some((other) => other.type === 'run.abandoned' && (other.refused ?? other.handedOver) === undefined))
+    // Once a start has been tried or reported as missed, it waits for its next window instead of the cancelled run.
+    const waitEndMs = Math.min(atMs, ...listTurnsMs(due.schedule, runs, history).filter((turnMs) => turnMs >= due.atMs));
+    const meanwhile = journal.filter((entry) => due.atMs < entry.atMs && entry.atMs <= waitEndMs).map((entry) => entry.event);
+    if (meanwhile.some((other) => other.type === 'run.abandoned' && other.handedOver === undefined && !isEndWithoutPerson(other)))
       return `a cancellation released the start of schedule ${due.schedule}`;
     if (process.config['windows'] === undefined && process.atMs - due.atMs > 4 * hourMs)
       return `schedule ${due.schedule} began more than four hours late`;

@@ -12,7 +12,7 @@ import { findBlockingRun } from './unfinished-run.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import { formatSuspendedRunsNotice } from '../report/status/drain-status.ts';
 import { isPartialPlan } from '../model/plan/left-by-approval.ts';
-import { listSchedules, type Schedule } from '../config/schedules.ts';
+import { hasNamedSchedules, listSchedules, type Schedule } from '../config/schedules.ts';
 import { getScheduleName } from '../model/run/run-schedule.ts';
 import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../model/run/schedule-status.ts';
 import { CommandRefusedError } from './errors.ts';
@@ -27,14 +27,16 @@ import type { CliSession } from './session.ts';
  */
 export async function announceNextRuns(session: CliSession): Promise<void> {
   const actions = await session.connectForRecords();
-  const statuses = await actions.readSchedules();
+  const statuses = await actions.readSchedules({ includesOnlySchedule: true });
+  const config = await session.config();
   const refusals: CommandRefusedError[] = [];
   try {
-    for (const schedule of listSchedules(await session.config())) {
+    if (statuses?.some(({ nextRunAtMs }) => nextRunAtMs !== undefined) === true) await actions.watchForLostStarts();
+    for (const schedule of listSchedules(config)) {
       const status = statuses?.find(({ name }) => name === schedule.name);
       try {
         const result = await announceNextRun(session, actions, schedule, status);
-        session.print(`${capitalizeSentence(status === undefined ? result : `schedule ${status.name}: ${result}`)}.`);
+        session.print(`${capitalizeSentence(hasNamedSchedules(config) ? `schedule ${schedule.name}: ${result}` : result)}.`);
       } catch (error) {
         if (!(error instanceof CommandRefusedError)) throw error;
         refusals.push(error);
@@ -50,7 +52,7 @@ export async function announceNextRuns(session: CliSession): Promise<void> {
 /**
  * Sends the plan of the schedule's next run, if the timer starts that run within a day. Returns a sentence that says whether it did.
  *
- * @param status - It is missing if this is the only schedule. systemd then knows best when it starts.
+ * @param status - It is missing if this is the only schedule, and the timer is off.
  */
 async function announceNextRun(
   session: CliSession,
@@ -59,12 +61,13 @@ async function announceNextRun(
   status: ScheduleStatus | undefined,
 ): Promise<string> {
   if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';
-  const startsMs = status === undefined ? (await actions.getNextTimerStart())?.startsMs : status.nextRunAtMs;
+  const startsMs = status?.nextRunAtMs;
   if (startsMs === undefined) return 'no plan was sent, because proxroll.timer is off';
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
   if (remainingMs > runAnnouncementLeadTimeMs) return `${start}; its plan will be sent a day before`;
-  if (await actions.wasRunAnnounced(name, startsMs)) return `${start}; its plan has already been sent, or there was nothing to send`;
+  if (await actions.wasRunAnnounced(name, startsMs, status?.isRetry))
+    return `${start}; its plan has already been sent, or there was nothing to send`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions, name, 'timer');
@@ -93,8 +96,9 @@ async function announceNextRun(
   }
   const closed = getConfiguredWindowStatus(config, startsMs).kind === 'closed';
   const obstacles = [
+    ...(status?.blockers ?? []),
     ...(isNew && blockingRun !== undefined
-      ? [status?.heldUpBy === undefined ? blockingRun.finding : toHoldUpFinding(status.heldUpBy)]
+      ? [status?.heldUpBy === undefined || !hasNamedSchedules(config) ? blockingRun.finding : toHoldUpFinding(status.heldUpBy)]
       : []),
     ...(closed ? [noOpenWindowFinding] : []),
     ...findings.filter((finding) => !transientBlockers.includes(finding)),

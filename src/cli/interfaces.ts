@@ -48,6 +48,7 @@ import type { MachineRecord } from '../model/records/machine-record.ts';
 import type { ConfigFileText, ConfigSuggestion } from './suggestion/suggest-config.ts';
 import type { RebootReadiness } from '../stages/pve/checks/reboot-readiness.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
+import type { NextAttempt } from '../engine/schedules/next-attempt.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback'> {
@@ -193,11 +194,15 @@ export interface CliActions {
   approve(digest: string, reason?: string, schedule?: string): Promise<void>;
   /** Withdraws the approval of this schedule, or of all, and returns the schedules that had one. */
   withdrawApprovals(schedule?: string): Promise<readonly string[]>;
-  /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
+  /** Returns when the timer starts the next run, which may be a retry, or `undefined` if the timer is off. */
   getNextTimerStart(): Promise<{ readonly startsMs: number } | undefined>;
   /** Returns `undefined` if the configuration has no named schedules, unless its only schedule is asked for and in use. */
   readSchedules(options?: { readonly includesOnlySchedule?: boolean }): Promise<readonly ScheduleStatus[] | undefined>;
-  wasRunAnnounced(schedule: string, startsMs: number): Promise<boolean>;
+  /** Returns when the timer next tries this schedule, if that is known. */
+  readNextAttempt(schedule: string): Promise<NextAttempt | undefined>;
+  /** Has the service report a start that was lost, and arrange its retry. */
+  watchForLostStarts(): Promise<void>;
+  wasRunAnnounced(schedule: string, startsMs: number, isRetry?: boolean): Promise<boolean>;
   /**
    * Sends a notification with the plan of the upcoming run, if `upcoming` is given. Also records that the run scheduled for `startsMs` has
    * been announced.

@@ -25,10 +25,14 @@ import { CommandRefusedError } from './errors.ts';
 import type { CliSession } from './session.ts';
 import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
 import { findNextStartMs } from '../model/time/schedule-times.ts';
+import type { ScheduleStatus } from '../model/run/schedule-status.ts';
+import { formatNextRunNote } from '../report/status/schedules.ts';
 
 export interface NextScheduledRun {
   /** When the timer fires next. It is missing if the timer is off or could not be read. */
   readonly startsMs?: number;
+  /** True if the timer is on, but has no next start. */
+  readonly neverFires?: true;
   /** Sentences that say when the next run starts, and anything that keeps the timer from following the configuration. */
   readonly notes: readonly string[];
 }
@@ -47,33 +51,43 @@ function usesTimerConfigFile({ globals: { configFile = defaultConfigFile } }: Cl
  * Describes when the next scheduled run starts. The time comes from systemd, so it is correct even if the timer differs from the
  * configuration.
  *
+ * @param readStatuses - The statuses add the retries and holds, which systemd does not know.
  * @param listsSchedules - False if the caller shows the next run of each named schedule itself.
  */
-export async function describeNextScheduledRun(session: CliSession, listsSchedules = true): Promise<NextScheduledRun | undefined> {
+export async function describeNextScheduledRun(
+  session: CliSession,
+  readStatuses?: () => Promise<readonly ScheduleStatus[] | undefined>,
+  listsSchedules = true,
+): Promise<NextScheduledRun | undefined> {
   const timer = await readTimer(session);
   if (timer === undefined) return undefined;
   if (!timer.known) return { notes: [`The next scheduled run is unknown: ${timer.why}`] };
   const config = await session.config();
-  const { isActive, nextStartMs: startsMs } = timer.value;
+  const { isActive, nextStartMs, hasIntervals } = timer.value;
   if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
-  const namedStarts = listsSchedules ? listNextStarts(session, config) : [];
-  const starts = startsMs !== undefined && hasNamedSchedules(config) ? namedStarts : [formatNextStart(startsMs, config)];
-  return { ...omitUndefined({ startsMs }), notes: [...starts, ...issues] };
+  if (nextStartMs === undefined)
+    return { notes: [formatNextStart(undefined, config), ...issues], ...(hasIntervals ? {} : { neverFires: true }) };
+  const statuses = (await readStatuses?.()) ?? [];
+  const startsMs = Math.min(nextStartMs, ...statuses.flatMap(({ isRetry, nextRunAtMs }) => (isRetry && nextRunAtMs) ?? []));
+  const namedStarts = listsSchedules ? listNextStarts(session, config, statuses) : [];
+  return { startsMs, notes: [...(hasNamedSchedules(config) ? namedStarts : [formatNextStart(startsMs, config, statuses[0])]), ...issues] };
 }
 
 /** With `--schedule`, the other schedules are left out. */
-function listNextStarts({ globals, environment }: CliSession, config: Config): readonly string[] {
+function listNextStarts({ globals, environment }: CliSession, config: Config, statuses: readonly ScheduleStatus[]): readonly string[] {
   return listSchedules(config)
     .filter(({ name }) => name === (globals.schedule ?? name))
-    .map(({ name, times, config: own }) =>
-      formatNextStart(findNextStartMs(times, own.time_zone, environment.clock.now()), own, `Next run of schedule ${name}`),
-    );
+    .map(({ name, times, config: own }) => {
+      const status = statuses.find((other) => other.name === name);
+      const startsMs = status?.nextRunAtMs ?? findNextStartMs(times, own.time_zone, environment.clock.now());
+      return formatNextStart(startsMs, own, status, `Next run of schedule ${name}`);
+    });
 }
 
-function formatNextStart(startsMs: number | undefined, config: Config, label = 'Next scheduled run'): string {
+function formatNextStart(startsMs: number | undefined, config: Config, status?: ScheduleStatus, label = 'Next scheduled run'): string {
   if (startsMs === undefined) return 'The timer is on, but systemd reports no next start. For details: systemctl status proxroll.timer';
-  const next = `${label}: ${formatWeekdayDateTime(startsMs)}`;
+  const next = `${label}: ${formatWeekdayDateTime(startsMs)}${formatNextRunNote(status ?? {})}`;
   return getConfiguredWindowStatus(config, startsMs).kind === 'closed'
     ? `${next}. That run will not start, because no maintenance window is open then.`
     : next;

@@ -43,7 +43,11 @@ export function isScheduleApplied(config: ScheduleConfig, { appliedCalendars }: 
 }
 
 /** Returns true if the administrator has changed when the timer fires by editing its unit. */
-export function isTimerOverridden({ calendars, hasIntervals, appliedCalendars }: TimerState): boolean {
+export function isTimerOverridden({
+  calendars,
+  hasIntervals,
+  appliedCalendars,
+}: Pick<TimerState, 'calendars' | 'hasIntervals' | 'appliedCalendars'>): boolean {
   return hasIntervals || !haveSameItems(calendars, appliedCalendars.length === 0 ? [packagedCalendar] : appliedCalendars);
 }
 

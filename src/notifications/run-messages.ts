@@ -314,7 +314,7 @@ const failureWordings = {
   'not-resumable': { outcome: 'the service ended with an error', text: '', next: 'see what became of the run: proxroll status' },
   killed: {
     outcome: 'the service was killed',
-    text: 'No run was active. A run that was about to begin or resume is not started again, unless the timer was starting a named schedule.',
+    text: 'No run was active. A run that was about to begin or resume is not started again, unless the timer was starting it.',
     next: 'see the last run: proxroll status',
   },
 } as const;

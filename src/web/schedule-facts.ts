@@ -20,6 +20,8 @@ export const scheduleFactsSchema = z.strictObject({
   name: scheduleNameSchema,
   settings: z.string(),
   nextRunAtMs: z.number().optional(),
+  isRetry: z.literal(true).optional(),
+  isOnHold: z.literal(true).optional(),
   /** When its own window opens next. This is missing if a run may start now. */
   nextWindowAtMs: z.number().optional(),
   isQueued: z.boolean(),
@@ -47,6 +49,8 @@ export function toScheduleFacts(
     problems: listScheduleProblems(status, nowMs, open),
     ...omitUndefined({
       nextRunAtMs,
+      isRetry: status.isRetry,
+      isOnHold: status.isOnHold,
       nextWindowAtMs,
       lastRun: lastRun && {
         run: lastRun.run,

@@ -247,7 +247,7 @@ test('shows a refused start in status until a run begins', async () => {
 test('leaves a run that waits for an operator paused, with the options it was started with', async () => {
   const service = await createCluster('after_first_node: wait');
   assert.equal(await service.runs(), 4);
-  service.disk.files.set('request.env', 'PROXROLL_ARGS=-d\n');
+  service.disk.files.set('request.env', 'PROXROLL_ARGS=--renew\n');
   const [journal] = journals(service);
   const notified: string[] = [];
   service.onTold = (_receiver, { kind }) => void notified.push(kind);

@@ -49,14 +49,14 @@ export const plantedScheduleBugs: readonly PlantedBug[] = [
     invariant: 75,
     bug: 'runs the waiting schedule after a cancellation',
     scenario: `${formatScenario('', '')}\ndo: [{ when: +3610s after start, person: stops }]`,
-    ports: withLostWrites((path, text) => path === 'schedule-queue.json' && text.includes('"waiting":[]}')),
+    ports: withLostWrites((path, text) => path === 'schedule-queue.json' && text.includes('"waiting":[]') && !text.includes('"starting"')),
   },
   {
     invariant: 75,
     bug: 'forgets the schedule that was waiting for another one',
     scenario: formatScenario('', ''),
     hours: 25,
-    ports: withRewrittenFile(/^schedule-queue/, (text) => text.replace(/"waiting":\[.*\]/, '"waiting":[]')),
+    ports: withRewrittenFile(/^schedule-queue/, (text) => text.replace(/"waiting":\[.*?\]/, '"waiting":[]')),
   },
   {
     invariant: 75,

@@ -54,7 +54,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   outward.onEnd(outcome);
   await outward.flush(life.stop.aborted);
   await requestNextScheduleTurn(site, life.stop);
-  if (outcome.kind === 'needs-operator' && outcome.heldUp !== undefined)
+  if (outcome.kind === 'needs-operator' && outcome.heldUp !== undefined && outcome.heldUp.length > 0)
     life.say(`held up by the paused run: ${outcome.heldUp.join(', ')}`);
   if (outcome.kind === 'needs-operator') outcome.heldUp?.forEach((schedule) => life.onMissedStart?.(schedule));
   if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);

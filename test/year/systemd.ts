@@ -83,6 +83,7 @@ export class SimSystemd {
     const exit = await Promise.race([this.#program.runProcess(argv, ports, (text) => (output += text)), killed]);
     this.onProcessEnd(argv, { exit, output });
     kill();
+    if (disk.files.delete('lost-start')) this.#armQueueTimer(0);
     return { exit, output };
   }
 

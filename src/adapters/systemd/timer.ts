@@ -27,7 +27,7 @@ export function createSystemdRunTimer(shell: Shell): RunTimer {
     });
   return {
     read: async () => {
-      const { dropIns, isTriggered, ...unit } = await runQuery(local, timerUnitQuery);
+      const { dropIns, isTriggered, activeSinceMs, ...unit } = await runQuery(local, timerUnitQuery);
       return {
         ...unit,
         overrides: dropIns.filter((path) => path !== scheduleDropInPath),

@@ -92,13 +92,17 @@ import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { cancelWaitingStarts } from './dropped-starts.ts';
-import { readLastFailedStart } from '../../engine/schedules/failed-starts.ts';
+import { listUnreportedStarts, readLastFailedStart, watchForLostStarts } from '../../engine/schedules/failed-starts.ts';
 import { pauseWaitingRuns } from '../../engine/schedules/waiting-runs.ts';
 import { withReservations } from '../../engine/lifecycle/other-runs.ts';
 import { holdsUpRequest, holdsUpSchedule } from '../../engine/schedules/reservations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { withLimitsAsSettings } from '../../config/node-settings.ts';
+import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
+import { readScheduleQueue } from '../../engine/schedules/queue.ts';
+import { listRetries } from '../../engine/schedules/retries.ts';
+import { readClusterHoldFile } from '../../engine/safety/cluster-hold.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -197,7 +201,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     withdrawApprovals: (schedule) => withdrawApprovals(store, schedule),
     getNextTimerStart: async () => {
       const startsMs = await readNextTimerStart(localShell);
-      return startsMs === undefined ? undefined : { startsMs };
+      if (startsMs === undefined) return undefined;
+      const retries = await listRetries(store, runtime.config, await readScheduleQueue(store));
+      return { startsMs: Math.min(startsMs, ...retries.map(({ dueAtMs }) => dueAtMs)) };
+    },
+    readNextAttempt: (schedule) => readNextAttempt(runtime, schedule),
+    watchForLostStarts: async () => {
+      if (!(await isServiceActive())) await watchForLostStarts(runtime);
     },
     readSchedules: async ({ includesOnlySchedule = false } = {}) => {
       const hasNamed = hasNamedSchedules(runtime.config);
@@ -207,12 +217,12 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (!hasNamed && startsMs === undefined && runtime.config.timer !== 'approved-plans') return undefined;
       const statuses = await readScheduleStatuses(runtime, {
         isTimerOn: startsMs !== undefined,
-        hold: startsMs === undefined ? undefined : await actions.readClusterHold(),
+        hold: startsMs === undefined ? undefined : await readClusterHoldFile(localShell),
         isServiceActive: service.known && service.value,
       });
       return hasNamed ? statuses : statuses.map((status) => followTimer(status, startsMs));
     },
-    wasRunAnnounced: (schedule, startsMs) => wasUpcomingRunAnnounced(store, startsMs, schedule),
+    wasRunAnnounced: (schedule, startsMs, isRetry) => wasUpcomingRunAnnounced(store, startsMs, schedule, isRetry),
     announceRun: async (schedule, startsMs, upcoming) => {
       await markUpcomingRunAnnounced(store, startsMs, schedule);
       let isSent = upcoming !== undefined;
@@ -245,7 +255,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
             requester: (await readAndClearRequester(store)) ?? (caller === undefined ? { isDirectStart: true } : { by: caller }),
           }),
     reportKilledService: (signal, onEvent) => reportKilledService(runtime.ports, signal, onEvent, dependencies),
-    readLastStart: (schedule) => readLastFailedStart(store, runtime.config, schedule),
+    readLastStart: async (schedule) => {
+      const unreported = await listUnreportedStarts(runtime);
+      return readLastFailedStart(store, runtime.config, schedule, unreported.length === 0 || (await isServiceActive()) ? [] : unreported);
+    },
     requestNextScheduleTurn: () => requestNextScheduleTurn(runtime, getStopSignal()),
     flushListeners: () => listener.flush(getStopSignal().aborted),
     startService: async ({ undrain, reason, refreshed, run, ...request }) => {

@@ -1,4 +1,4 @@
-/** Finds the starts of schedules that `proxroll cancel` has to name, because they will not be made up for. */
+/** Finds the starts of schedules that `proxroll cancel` has to name, because the cancellation does not release them. */
 import { listSchedules } from '../../config/schedules.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 import type { Runtime } from '../../engine/runtime.ts';

@@ -24,7 +24,9 @@ export interface NewsFilter {
   filterNotice(message: NotificationMessage, run: UpcomingRun): Messages;
   filterStart(message: NotificationMessage, plan: Plan): Messages;
   /** @param keys - They identify the reasons why the timer has started no run. */
-  filterRefusal(message: NotificationMessage, source: 'start' | 'pause', keys: readonly string[]): Messages;
+  filterRefusal(message: NotificationMessage, source: 'start' | 'pause' | 'notice', keys: readonly string[]): Messages;
+  /** A retry that has changed nothing, and ends for the same cause as before, is no news. */
+  filterPostponement(message: NotificationMessage, state: RunState, delivery: 'due' | 'if-news'): Messages;
   /** @param delivery - A result may be `sent` already, or be `due` even without news because somebody is waiting for it. */
   filterResult(message: NotificationMessage, state: RunState, delivery: 'sent' | 'due' | 'if-news'): Messages;
   listProblemMessages(origin: Pick<NotificationMessage, 'cluster' | 'host'>): Messages;
@@ -67,6 +69,10 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
   };
   return {
     filterRefusal: filter,
+    filterPostponement: (message, state, delivery) => {
+      const hasEffects = hasChangedMachine(state) || hasBrokenMachine(state) || state.temporaryChanges.length > 0;
+      return filter(message, 'start', [`postponed/${state.postponed?.code}`], delivery === 'due' || hasEffects);
+    },
     listProblemMessages: async (origin) => describe(origin, await compare({ current: [], covers: () => false, reminder: 'reviewed' })),
     filterStart: async (message, plan) => {
       isStartReported = !hasNoNewWork(plan, await alarms.readMachines());

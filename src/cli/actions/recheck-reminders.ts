@@ -11,9 +11,10 @@ import { defaultScheduleName, formatScheduleOption } from '../../model/run/run-s
 import { getHoldUpAdvice } from '../../model/run/schedule-status.ts';
 import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
 import type { Alert } from '../../notifications/alerts.ts';
-import { formatDateTime } from '../../report/terminal/time-format.ts';
+import { formatDateTime, formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from './plan-cluster.ts';
+import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -44,12 +45,16 @@ async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | u
 async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert> {
   const { schedule = defaultScheduleName } = alert;
   const blocker = (await listBlockers(runtime, schedule)).find((finding) => keys.includes(getFindingKey(finding)));
-  if (blocker !== undefined)
-    return { ...alert, label: `not started: ${blocker.headline}`, detail: blocker.evidence, steps: parseAdviceSteps(blocker.advice) };
+  const next = await readNextAttempt(runtime, schedule);
+  const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;
+  if (blocker !== undefined) {
+    const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
+    return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: parseAdviceSteps(blocker.advice) };
+  }
   return {
     ...alert,
     label: 'has not made up for a missed start',
-    detail: 'the timer tries again at its next time',
+    detail: retry ?? 'the timer tries again at its next time',
     steps: [{ text: 'to run it now', command: `proxroll run${formatScheduleOption(schedule)}` }],
     alarm: { ...alert.alarm, severity: 'warning' },
   };

@@ -33,6 +33,8 @@ import { recheckAlert } from './recheck-reminders.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
+import { leavesWorkDue } from '../../engine/journal/work-due.ts';
+import { addNextAttempt, listHeldRunMessages } from './schedule-dates.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -104,15 +106,17 @@ export function createNotificationListener(
     pending = pending.then(async () => (await select()).forEach(notify));
   };
   const notifyResult = (message: NotificationMessage, state: RunState): void => {
-    if (state.trigger !== 'timer' || state.phase !== 'finished') {
+    if (state.trigger !== 'timer' || (state.phase !== 'finished' && state.postponed === undefined)) {
       notifyEnd(message, state);
       return notifyNews(() => news.filterResult(message, state, 'sent'));
     }
     notifyNews(async () => {
       const followsUp = [...listJournaledAlarms(state), ...(await alarms.read(state.run))];
-      const result = withOutcomes(followsUp.length === 0 ? message : { ...message, followsUp }, state) ?? message;
+      const dated = leavesWorkDue(state) ? await addNextAttempt(message, runtime) : message;
+      const result = withOutcomes(followsUp.length === 0 ? dated : { ...dated, followsUp }, state) ?? dated;
       // After an earlier process, somebody may be waiting for the end of the run.
-      return news.filterResult(result, state, state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due');
+      const delivery = state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due';
+      return state.postponed === undefined ? news.filterResult(result, state, delivery) : news.filterPostponement(result, state, delivery);
     });
   };
   const recordAlarm = (message: NotificationMessage, { run }: RunState): void => {
@@ -148,10 +152,16 @@ export function createNotificationListener(
     onEnd: (outcome, isTimerStart = false) => {
       notifyPause();
       const start = { ...origin, ...omitUndefined({ schedule: outcome.schedule }) };
+      if (outcome.kind === 'held' && runtime !== undefined)
+        pending = pending.then(async () => {
+          for (const message of await listHeldRunMessages(origin, outcome.hold, runtime))
+            (await news.filterRefusal(message, 'notice', [`${message.run}/${message.outcome}`])).forEach(notify);
+        });
       if (outcome.kind !== 'blocked' && outcome.kind !== 'busy') return;
       const message = buildRunBlockedNotification(start, clock.now(), outcome.kind === 'busy' ? outcome.holder : outcome.findings);
       const keys = outcome.kind === 'busy' ? ['busy'] : listBlockerKeys(outcome.findings);
-      if (isTimerStart && keys.length > 0) notifyNews(() => news.filterRefusal(message, 'start', keys));
+      if (isTimerStart && keys.length > 0)
+        notifyNews(async () => news.filterRefusal(await addNextAttempt(message, runtime), 'start', keys));
       else notify(message);
     },
     onProblemsReviewed: (clusterState) => {
@@ -195,7 +205,7 @@ export function createNotificationListener(
     },
     onMissedStart: (start) => {
       const message = buildMissedStartNotification({ cluster: origin.cluster, host: origin.host }, clock.now(), start);
-      notifyNews(() => news.filterRefusal(message, 'start', ['missed']));
+      notifyNews(async () => news.filterRefusal(await addNextAttempt(message, runtime), 'start', ['missed']));
     },
     onOrphanedDrain: (drain, status) => {
       const build = status === 'drained' ? buildOrphanedDrainReminderNotification : buildOrphanedDrainReleaseNotification;

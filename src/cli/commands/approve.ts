@@ -16,6 +16,8 @@ import { defaultScheduleName, formatScheduleOption, getScheduleName } from '../.
 import { findSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
 import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { NextAttempt } from '../../engine/schedules/next-attempt.ts';
+import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 
 interface ApproveOptions {
   readonly schedule?: string;
@@ -68,15 +70,21 @@ async function approve(
       `show the plan of that schedule: proxroll plan --schedule ${schedule}`,
     );
   const { targets, schedule: own } = await approveSavedPlan(actions, digest, config, reason, schedule);
-  if (json) session.printJson(approvalOutput, { approved: true, digest });
+  const next = await actions.readNextAttempt(own?.name ?? defaultScheduleName);
+  if (json) session.printJson(approvalOutput, { approved: true, digest, ...omitUndefined({ nextRunAtMs: next?.atMs }) });
   else
     session.print(
-      `Plan ${digest} is approved for the next ${own === undefined ? 'scheduled run' : `run of schedule ${own.name}`}${targets === undefined ? '' : `, which will cover ${describeTargets(targets)}`}.`,
+      `Plan ${digest} is approved for the next ${own === undefined ? 'scheduled run' : `run of schedule ${own.name}`}${formatApprovalDate(next)}${targets === undefined ? '' : `, which will cover ${describeTargets(targets)}`}.`,
     );
   if (getScheduleToApproveFor(config, own?.name).config.timer === 'any-plan')
     session.printNotice(
       `Scheduled runs currently start without approval. To require approval, add this to the configuration: ${own === undefined ? '' : `schedules.${own.name}.`}timer: approved-plans`,
     );
+}
+
+/** An approval that comes too late for one start applies to the next, which may be a month away. */
+function formatApprovalDate(next: NextAttempt | undefined): string {
+  return next === undefined ? '' : ` on ${formatWeekdayDateTime(next.atMs)}`;
 }
 
 /** @throws CommandRefusedError if the timer has no such schedule, so that it would never run the plan. */

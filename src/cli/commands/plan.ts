@@ -101,7 +101,7 @@ async function showPlan(
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
     if (blocked && !isRefreshed && plan.skippedMachines.some(isSkippedAsUpToDate))
       session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
-    const next = await describeNextScheduledRun(session);
+    const next = await describeNextScheduledRun(session, () => actions.readSchedules({ includesOnlySchedule: true }));
     printNextScheduledRun(session, next);
     if (timerLimits.length > 0 && (next?.startsMs ?? session.globals.schedule) !== undefined)
       session.print(formatTimerLimits(timerLimits, session.textOptions().width));

@@ -50,15 +50,17 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
-      const nextRun = await describeNextScheduledRun(session, false);
       const schedules = await actions.readSchedules({ includesOnlySchedule: true });
+      const nextRun = await describeNextScheduledRun(session, () => Promise.resolve(schedules), false);
       const hasNamed = schedules?.some(({ name }) => name !== defaultScheduleName) === true;
       const inventory = await actions.readInventory();
       const problems = await actions.readOpenProblems();
       const updates = buildInventorySummaryJson(inventory, clock.now(), problems);
       const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
       const watched = problems.filter(isWatched);
-      const isFailing = schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;
+      const isFailing =
+        (nextRun?.neverFires === true && !isServiceActive) ||
+        schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;
       const getExitCode = (last?: RunState): ExitCode => (isFailing ? Exit.incomplete : getProblemExitCode(watched, last));
       if (lostDrain === undefined) session.exit = getExitCode();
       if (!json && problems.length > 0) session.print(formatOpenProblems(problems, clock.now(), session.textOptions()));

@@ -7,7 +7,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
 import type { ApprovalWithdrawal } from '../withdraw-approval.ts';
 import { findingsField } from './findings.ts';
-import { boolean, list, named, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
+import { boolean, list, named, number, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
 import { machineTitle } from './machines.ts';
 import { packageChangeFields, queryResult } from './packages.ts';
 import { plan, skippedMachines, targetsField, plannedInterruptions } from './plan.ts';
@@ -101,10 +101,11 @@ export const skipReasonsOutput = named(
 export const approvalOutput = named(
   'Approval',
   'The approval for the next scheduled run.',
-  object<{ readonly approved: boolean; readonly digest?: string } & Partial<ApprovalWithdrawal>>({
+  object<{ readonly approved: boolean; readonly digest?: string; readonly nextRunAtMs?: number } & Partial<ApprovalWithdrawal>>({
     approved: [boolean, 'False after `--withdraw`.'],
     withdrawn: [optional(texts), 'With `--withdraw`: the schedules that had an approval. The top-level one is called `default`.'],
     usedByRun: [optional(text), 'With `--withdraw`: the unfinished run that has already used its approval, and can still continue.'],
     digest: [optional(text), "The approved plan's digest."],
+    nextRunAtMs: [optional(number), 'When the run starts that it applies to.'],
   }),
 );

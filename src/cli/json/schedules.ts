@@ -53,6 +53,8 @@ export const scheduleStatus = named(
     targets: [optional(texts), 'The targets that limit its runs.'],
     stages: [optional(texts), 'The stages that limit its runs.'],
     nextRunAtMs: [optional(number), 'When it starts next. It is missing if the timer is off.'],
+    isRetry: [flag, 'True if that run makes up for an earlier start, whose work is still due.'],
+    blockers: [optional(findings), 'Why the timer will refuse that run, whatever the state of the cluster.'],
     missesWindow: [flag, 'True if none of its windows is open at that time.'],
     isOnHold: [flag, 'True if the cluster is still on hold at that time.'],
     queuedSinceMs: [optional(number), 'The time of a start that waits for another run to end.'],

@@ -24,6 +24,8 @@ export function parseScheduleDropIn(text: string): readonly string[] {
 
 export interface TimerUnit {
   readonly isActive: boolean;
+  /** When it was turned on, or restarted with new times. */
+  readonly activeSinceMs?: number;
   /** True from the moment at which the timer fires until the service that it has started ends. */
   readonly isTriggered: boolean;
   readonly calendars: readonly string[];
@@ -37,13 +39,16 @@ export const timerUnitQuery: Query<TimerUnit> = textQuery(
     'systemctl',
     'show',
     timerUnit,
-    '--property=ActiveState,SubState,TimersCalendar,TimersMonotonic,DropInPaths',
+    '--property=ActiveState,SubState,TimersCalendar,TimersMonotonic,DropInPaths,ActiveEnterTimestamp',
+    '--timestamp=unix',
   ),
   (text, source) => {
     const [state] = listValues(text, 'ActiveState');
     if (state === undefined) throw createUnparsableOutputError(source, 'ActiveState', text);
+    const [, seconds] = /^ActiveEnterTimestamp=@(\d{1,11})$/m.exec(text) ?? [];
     return {
       isActive: state === 'active',
+      ...(seconds === undefined ? {} : { activeSinceMs: Number(seconds) * 1000 }),
       isTriggered: listValues(text, 'SubState').includes('running'),
       // Each value looks like `{ OnCalendar=Sun *-*-* 04:00:00 ; next_elapse=... }`.
       calendars: listValues(text, 'TimersCalendar').flatMap((value) => /^\{ OnCalendar=([^;]+) ;/.exec(value)?.[1] ?? []),

@@ -71,7 +71,7 @@ export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions
       await saveLastStartAttempt(ports.store, 'refused', options.trigger, startedAtMs, findings, schedule?.name);
     }
     // An outcome with a state may belong to an earlier run that only had to be cleaned up. The start then still awaits its run.
-    if (!('state' in outcome)) await endScheduleTurn(ports.store);
+    if (!('state' in outcome)) await endScheduleTurn(ports.store, turn, outcome);
     if (
       outcome.kind === 'wait-cancelled' ||
       (outcome.kind === 'abandoned' && (outcome.state.handedOver ?? outcome.state.postponed) === undefined)

@@ -5,6 +5,7 @@ import { getLocalDay } from '../../model/time/time-zone.ts';
 
 const file = 'told-ahead';
 const hourMs = 3_600_000;
+const retryNoticeIntervalMs = 6.5 * 24 * hourMs;
 
 /** The plan is announced this long before the timer starts the run. */
 export const runAnnouncementLeadTimeMs = 24 * hourMs;
@@ -13,9 +14,16 @@ export async function markUpcomingRunAnnounced(store: StateStore, startsMs: numb
   await store.write(getScheduleFilePath(schedule, file), `${startsMs}\n`);
 }
 
-export async function wasUpcomingRunAnnounced(store: StateStore, startsMs: number, schedule = defaultScheduleName): Promise<boolean> {
+/** The notice of a start also stands for its retries in the following nights, so that an obstacle causes one notice a week. */
+export async function wasUpcomingRunAnnounced(
+  store: StateStore,
+  startsMs: number,
+  schedule = defaultScheduleName,
+  isRetry = false,
+): Promise<boolean> {
   const text = await store.read(getScheduleFilePath(schedule, file));
-  return text !== undefined && isSameScheduledRunTime(Number(text), startsMs);
+  if (text === undefined) return false;
+  return isRetry ? Math.abs(startsMs - Number(text)) < retryNoticeIntervalMs : isSameScheduledRunTime(Number(text), startsMs);
 }
 
 /**

@@ -5,7 +5,12 @@ import { sanitizeRunReason, type ApprovalRecord } from '../../model/run/audit.ts
 import { getScheduleFilePath, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
 import type { StateStore } from '../../ports/store.ts';
 
-export const getApprovalPath = (schedule: string): string => getScheduleFilePath(schedule, 'approved.json');
+/** A `used` approval belongs to an unfinished run of the timer. It becomes valid again if that run leaves its work due. */
+type ApprovalState = 'valid' | 'used';
+
+export function getApprovalPath(schedule: string, state: ApprovalState = 'valid'): string {
+  return getScheduleFilePath(schedule, state === 'valid' ? 'approved.json' : 'used-approval.json');
+}
 
 const approvalSchema = z.object({
   digest: z.string().regex(/^[0-9a-f]{12}$/),
@@ -15,8 +20,8 @@ const approvalSchema = z.object({
 });
 
 /** Returns `undefined` if there is no approval or its file is invalid. */
-export async function readApprovalFile(store: StateStore, schedule: string): Promise<ApprovalRecord | undefined> {
-  const text = await store.read(getApprovalPath(schedule));
+export async function readApprovalFile(store: StateStore, schedule: string, state?: ApprovalState): Promise<ApprovalRecord | undefined> {
+  const text = await store.read(getApprovalPath(schedule, state));
   // Stryker disable next-line ConditionalExpression,StatementDeletion: a missing file would also end as a syntax error.
   if (text === undefined) return undefined;
   try {
@@ -31,6 +36,11 @@ export async function readApprovalFile(store: StateStore, schedule: string): Pro
 }
 
 export async function listApprovedDigests(store: StateStore): Promise<readonly string[]> {
-  const approvals = await Promise.all((await listStoredScheduleNames(store)).map((schedule) => readApprovalFile(store, schedule)));
+  const approvals = await Promise.all(
+    (await listStoredScheduleNames(store)).flatMap((schedule) => [
+      readApprovalFile(store, schedule, 'used'),
+      readApprovalFile(store, schedule),
+    ]),
+  );
   return approvals.flatMap((approval) => approval?.digest ?? []);
 }

@@ -63,6 +63,7 @@ export async function readApprovedTargets(
 export async function withdrawApprovals(store: StateStore, schedule?: string): Promise<readonly string[]> {
   const withdrawn: string[] = [];
   for (const name of schedule === undefined ? await listStoredScheduleNames(store) : [schedule]) {
+    await settleUsedApproval(store, name, 'delete');
     if ((await readApprovalFile(store, name)) !== undefined) withdrawn.push(name);
     await deleteApproval(store, name);
   }
@@ -77,4 +78,16 @@ export async function deleteApproval(
 ): Promise<void> {
   const { atMs = 0 } = (await readApprovalFile(store, schedule)) ?? {};
   if (atMs <= usedAtMs) await store.remove(getApprovalPath(schedule));
+}
+
+export async function saveUsedApproval(store: StateStore, approval: PlanApproval, schedule: string): Promise<void> {
+  await store.write(getApprovalPath(schedule, 'used'), `${JSON.stringify(approval)}\n`);
+}
+
+/** An approval that was given during the run is newer, so it is never replaced. */
+export async function settleUsedApproval(store: StateStore, schedule: string, action: 'restore' | 'delete'): Promise<void> {
+  const used = await readApprovalFile(store, schedule, 'used');
+  if (used === undefined) return;
+  if (action === 'restore' && (await readApprovalFile(store, schedule)) === undefined) await saveApproval(store, used, schedule);
+  await store.remove(getApprovalPath(schedule, 'used'));
 }

@@ -18,7 +18,7 @@ import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-f
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { maskRepositoryPaths } from '../../model/cluster/repository-paths.ts';
-import { deleteApproval, readApprovedPlan } from './approval.ts';
+import { deleteApproval, readApprovedPlan, saveUsedApproval } from './approval.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildFullPlan } from '../lifecycle/run-stages.ts';
@@ -77,6 +77,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const isApprovalUsed =
     approval !== undefined &&
     (runsUnderTimerApproval(runtime, state, trigger) || (state.approved !== undefined && referenceMatchesPlan(approval, plan)));
+  if (isApprovalUsed && state.trigger === 'timer') await saveUsedApproval(ports.store, toApprovalRecord(approval), getScheduleName(state));
   await context.record({
     type: 'plan.made',
     plan: admitted,

@@ -1,12 +1,12 @@
 /** Decides how long a start may wait for its turn, and explains the starts that begin no run. */
-import { findSchedule } from '../../config/schedules.ts';
+import { findSchedule, hasNamedSchedules, packagedTime } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/run/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../safety/time-left.ts';
-import type { QueuedStart } from './queue.ts';
+import type { QueuedStart, ScheduleQueue } from './queue.ts';
 
 const maxWaitHours = 4;
 /** A reboot of this node takes less time than this. After a longer silence, the node or the service has been off. */
@@ -56,6 +56,16 @@ export function describeUnmatchedStart(atMs: number): Finding {
     'compare the timer with the schedules: proxroll config check',
   );
 }
+
+/** Without any schedule, the timer returns to its packaged time. Somebody who has removed the last one has not asked for a full run then. */
+export function isLastScheduleRemoved({ hadNamedSchedules }: ScheduleQueue, config: Config): boolean {
+  return hadNamedSchedules === true && !hasNamedSchedules(config) && config.schedule.length === 0;
+}
+
+export const noScheduleFinding: Finding = createFinding(
+  'the last schedule has been removed, so the timer patches nothing',
+  `to patch everything weekly, set schedule to "${packagedTime}"; or turn the timer off: systemctl disable --now proxroll.timer`,
+);
 
 function createFinding(headline: string, advice: string): Finding {
   return { check: 'schedule', severity: 'blocker', subject: 'cluster', headline, evidence: '', advice };

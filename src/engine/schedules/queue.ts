@@ -1,4 +1,4 @@
-/** Stores the starts of schedules that are due, but have not had their turn yet. Only the holder of the run lock may write the file. */
+/** Stores the starts of schedules that are due, but have not had their turn yet. Only the holder of the run lock may change the file. */
 import { z } from 'zod';
 import type { StateStore } from '../../ports/store.ts';
 import { listRuns } from '../journal/stored-runs.ts';
@@ -16,6 +16,12 @@ const startSchema = z.object({
   interruptions: z.number().optional(),
 });
 
+const unservedStartSchema = z.object({
+  name: z.string(),
+  /** When the start was last tried or found to be missed, or when its run ended. */
+  triedAtMs: z.number(),
+});
+
 const queueSchema = z.object({
   /** Every start up to this time has been queued or skipped. */
   checkedAtMs: z.number().optional(),
@@ -23,9 +29,15 @@ const queueSchema = z.object({
   waiting: z.array(startSchema).readonly(),
   /** The start that has its turn, until its run has begun or is refused. Its run is the one that follows `previousRun`. */
   starting: startSchema.extend({ previousRun: z.string().optional() }).optional(),
+  /** The starts whose work may still be due. Releases up to 0.7.0 stored no such list, and the starts that they missed are not made up for. */
+  unserved: z.array(unservedStartSchema).readonly().optional(),
+  /** When the service last ended with a reason to be started again at once. */
+  startExpectedAtMs: z.number().optional(),
+  hadNamedSchedules: z.boolean().optional(),
 });
 
 export type QueuedStart = Readonly<z.infer<typeof startSchema>>;
+export type UnservedStart = Readonly<z.infer<typeof unservedStartSchema>>;
 export type ScheduleQueue = Readonly<z.infer<typeof queueSchema>>;
 
 /** The first journal entry ends a start's turn. No second write is needed for that, so a kill can neither lose nor repeat the start. */
@@ -46,10 +58,6 @@ function parseQueue(text: string | undefined): ScheduleQueue {
 
 export async function saveScheduleQueue(store: StateStore, queue: ScheduleQueue): Promise<void> {
   await store.write(path, `${JSON.stringify(queue)}\n`);
-}
-
-export async function deleteScheduleQueue(store: StateStore): Promise<void> {
-  if ((await store.read(path)) !== undefined) await store.remove(path);
 }
 
 export async function hasWakeTime(store: StateStore): Promise<boolean> {

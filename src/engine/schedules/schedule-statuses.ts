@@ -5,7 +5,6 @@ import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';
-import type { Ports } from '../../ports/ports.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readMetricsHistory } from '../journal/metrics-history.ts';
 import { getRunOutcome, markIfInterrupted } from '../journal/outcome.ts';
@@ -19,9 +18,12 @@ import { describePausedRun, findScheduleOfRun } from './holding-run.ts';
 import { holdsUpSchedule } from './reservations.ts';
 import { describeInterruptedStart } from './interrupted-start.ts';
 import { readScheduleQueue } from './queue.ts';
-import { readLastFailedStart } from './failed-starts.ts';
+import { listUnreportedStarts, readLastFailedStart } from './failed-starts.ts';
 import { readResumeTimeMs } from './unfinished-runs.ts';
-import { isHoldActive, parseHoldExpiry, type ClusterHold } from '../../model/cluster/hold.ts';
+import { findFirstUnheldMs, isHeldAt, type ClusterHold } from '../../model/cluster/hold.ts';
+import { isLastScheduleRemoved, noScheduleFinding } from './missed-starts.ts';
+import { listRetries } from './retries.ts';
+import type { ScheduleEnvironment } from './timer-state.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
 const staleGraceMs = 86_400_000;
@@ -33,12 +35,16 @@ export interface ServiceState {
 }
 
 export async function readScheduleStatuses(
-  { config, ports: { store, clock } }: { readonly config: Config; readonly ports: Pick<Ports, 'store' | 'clock'> },
+  environment: ScheduleEnvironment,
   { isTimerOn, isServiceActive, hold }: ServiceState,
 ): Promise<readonly ScheduleStatus[]> {
+  const { config, ports } = environment;
+  const { store, clock } = ports;
   const headers = await listRunHeaders(store);
   const unfinished = (await readLatestAndUnfinishedRuns(store)).flatMap((stored) => (stored.readable ? [stored.state] : [])).reverse();
   const queue = await readScheduleQueue(store);
+  const retries = isTimerOn ? await listRetries(store, config, queue) : [];
+  const unreported = isTimerOn && !isServiceActive ? await listUnreportedStarts(environment) : [];
   const { schedulesSinceMs = {} } = await readMetricsHistory(store);
   // A successful run of everything, such as `proxroll run` after a refused start, makes up for every schedule.
   const fullRuns = headers.filter((header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true);
@@ -51,14 +57,15 @@ export async function readScheduleStatuses(
     const firstSeenAtMs = Math.min(runs[0]?.beganAtMs ?? Infinity, schedulesSinceMs[name] ?? Infinity);
     const dueSinceMs = Math.max(lastSuccessAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
     const dueAtMs = Number.isFinite(dueSinceMs) ? findNextStartMs(times, config.time_zone, dueSinceMs) : undefined;
-    const nextRunAtMs = isTimerOn ? findNextStartMs(times, config.time_zone, clock.now()) : undefined;
+    const retry = isServiceActive && queue.starting?.name === name ? undefined : retries.find((entry) => entry.name === name);
+    const nextRunAtMs = retry?.dueAtMs ?? (isTimerOn ? findNextStartMs(times, config.time_zone, clock.now()) : undefined);
     const isWaiting = nextRunAtMs !== undefined && lastRun !== undefined && describePausedRun(lastRun)?.waitsFor === 'window';
     const runConfig = applyRunSchedule(config, lastRun?.schedule);
     const resumesAtMs = isWaiting
-      ? skipHeldWindows(await readResumeTimeMs({ config: runConfig, ports: { store, clock } }, lastRun), runConfig, hold)
+      ? findFirstUnheldMs(hold, await readResumeTimeMs({ config: runConfig, ports }, lastRun), (ms) => getFollowingWindowMs(runConfig, ms))
       : undefined;
     const requiresApproval = triggerRequiresPlanApproval({ kind: 'timer' }, own);
-    const start = await readLastFailedStart(store, config, name);
+    const start = await readLastFailedStart(store, config, name, unreported);
     const isMadeUpFor = start?.state === 'refused' && (lastFullSuccess?.beganAtMs ?? -Infinity) > start.atMs;
     return {
       name,
@@ -68,9 +75,11 @@ export async function readScheduleStatuses(
         targets: settings?.targets,
         stages: settings?.stages,
         nextRunAtMs,
+        isRetry: retry && (true as const),
+        blockers: isTimerOn && isLastScheduleRemoved(queue, config) ? [noScheduleFinding] : undefined,
         missesWindow:
           nextRunAtMs !== undefined && getConfiguredWindowStatus(own, nextRunAtMs).kind === 'closed' ? (true as const) : undefined,
-        isOnHold: nextRunAtMs !== undefined && hold !== undefined && isHoldActive(hold.text, nextRunAtMs) ? (true as const) : undefined,
+        isOnHold: nextRunAtMs !== undefined && isHeldAt(hold, nextRunAtMs) ? (true as const) : undefined,
         resumesAtMs: Number.isFinite(resumesAtMs) ? resumesAtMs : undefined,
         queuedSinceMs: queue.waiting.find((entry) => entry.name === name)?.dueAtMs,
         lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive)),
@@ -97,13 +106,6 @@ export async function readScheduleStatuses(
   return statuses;
 }
 
-/** Returns the first window opening from `opensAtMs` on that the hold allows, or infinity. */
-function skipHeldWindows(opensAtMs: number, config: Config, hold: ClusterHold | undefined): number {
-  if (hold === undefined || !isHoldActive(hold.text, opensAtMs)) return opensAtMs;
-  const endMs = parseHoldExpiry(hold.text);
-  return typeof endMs === 'number' ? getFollowingWindowMs(config, endMs - 1) : Infinity;
-}
-
 /** A run that began in time may take a second window. It gets no more, so that one which never ends does not look healthy. */
 function getStaleTimeMs(dueAtMs: number, lastRun: RunState | undefined, config: Config): number {
   const isInTime = lastRun?.paused?.code === 'window.closed' && !isRunOver(lastRun) && lastRun.beganAtMs <= dueAtMs + staleGraceMs;
@@ -113,7 +115,8 @@ function getStaleTimeMs(dueAtMs: number, lastRun: RunState | undefined, config: 
 /** A drop-in may give the timer of the only schedule other times than the configuration has. Nothing is then derived from the latter. */
 export function followTimer(status: ScheduleStatus, timerStartMs: number | undefined): ScheduleStatus {
   if (timerStartMs === undefined || timerStartMs === status.nextRunAtMs) return status;
-  const { staleAtMs: _stale, missesWindow: _window, isOnHold: _hold, ...rest } = status;
+  if (status.isRetry === true && (status.nextRunAtMs ?? Infinity) < timerStartMs) return status;
+  const { staleAtMs: _stale, missesWindow: _window, isOnHold: _hold, isRetry: _retry, blockers: _blockers, ...rest } = status;
   return { ...rest, times: ['as set in proxroll.timer'], nextRunAtMs: timerStartMs };
 }
 

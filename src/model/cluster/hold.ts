@@ -75,6 +75,17 @@ export interface ClusterHold {
   readonly text: string;
 }
 
+export function isHeldAt(hold: ClusterHold | undefined, atMs: number): boolean {
+  return hold !== undefined && isHoldActive(hold.text, atMs);
+}
+
+/** Returns the first time of a series that the hold allows, or infinity. */
+export function findFirstUnheldMs(hold: ClusterHold | undefined, firstMs: number, findNextMs: (afterMs: number) => number): number {
+  if (hold === undefined || !isHoldActive(hold.text, firstMs)) return firstMs;
+  const endMs = parseHoldExpiry(hold.text);
+  return typeof endMs === 'number' ? findNextMs(endMs - 1) : Infinity;
+}
+
 export type HoldStatus =
   | ClusterHold
   | { readonly node: string; readonly known: true; readonly path: string; readonly text: string }

@@ -8,7 +8,10 @@ import { isScheduleStale, type ScheduleStatus } from './schedule-status.ts';
  */
 export function isScheduleFailing(status: ScheduleStatus, problems: readonly MachineProblem[], nowMs: number): boolean {
   const { isOnHold, notStarted, missesWindow, lastRun } = status;
-  if (isOnHold === true || !isScheduleStale(status, nowMs)) return false;
+  if (isOnHold === true) return false;
+  // A schedule that has never begun a run may have no date from which to become stale.
+  if (status.staleAtMs === undefined && lastRun === undefined) return notStarted?.findings[0]?.check === 'schedule';
+  if (!isScheduleStale(status, nowMs)) return false;
   if (notStarted !== undefined || missesWindow === true || lastRun?.outcome === 'refused' || lastRun?.outcome === 'postponed') return true;
   return (lastRun?.unpatched ?? []).some(
     ({ subject, preventsSuccess }) => preventsSuccess && problems.some(({ machine }) => machine === subject),

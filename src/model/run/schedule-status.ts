@@ -12,6 +12,10 @@ export interface ScheduleStatus {
   readonly stages?: readonly string[];
   /** This is missing if the timer is off or could not be read. */
   readonly nextRunAtMs?: number;
+  /** True if that run makes up for an earlier start, whose work is still due. */
+  readonly isRetry?: true;
+  /** Why the timer will refuse that run, whatever the state of the cluster. */
+  readonly blockers?: readonly Finding[];
   /** True if that run will not start, because none of the schedule's windows is open then. */
   readonly missesWindow?: true;
   /** True if that run will not start, because the cluster is still on hold then. */
@@ -56,11 +60,13 @@ export interface FailedScheduleStart {
   readonly findings: readonly Finding[];
 }
 
-/** A start of a schedule that has begun no run, and will not be made up for. */
+/** A start of a schedule that has begun no run. */
 export interface MissedStart {
   readonly schedule: string;
   readonly dueAtMs: number;
   readonly finding: Finding;
+  /** True if it is not made up for, because a drop-in has given the timer other times. */
+  readonly isFinal?: true;
 }
 
 /** A paused run that keeps schedules from beginning another. */

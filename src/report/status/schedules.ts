@@ -16,7 +16,7 @@ import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isSkipReported, isTurnReported } from './repeated-problems.ts';
 
 export interface ScheduleProblem {
-  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'stale' | 'not patched' | 'left out';
+  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'will not start' | 'stale' | 'not patched' | 'left out';
   readonly text: string;
   readonly advice: string;
 }
@@ -29,6 +29,18 @@ export function describeScheduleSettings({ times, targets, stages }: ScheduleSta
 
 export function describeLastResult({ outcome, hadNothingToDo }: NonNullable<ScheduleStatus['lastRun']>): string {
   return hadNothingToDo === true ? 'nothing to do' : outcome;
+}
+
+/** Returns what follows the date of the next run, with a leading comma. */
+export function formatNextRunNote({
+  isOnHold,
+  isRetry,
+}: {
+  readonly isOnHold?: true | undefined;
+  readonly isRetry?: true | undefined;
+}): string {
+  if (isOnHold === true) return ', skipped because of the hold';
+  return isRetry === true ? ', to retry the work that is still due' : '';
 }
 
 export function describeQueuedStart(dueAtMs: number): string {
@@ -55,6 +67,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
       advice: more.length === 0 ? (first?.advice ?? '') : `to see all problems: proxroll plan${formatScheduleOption(name)}`,
     });
   }
+  for (const { headline, advice } of status.blockers ?? []) problems.push({ kind: 'will not start', text: headline, advice });
   if (missesWindow === true)
     problems.push({
       kind: 'no window',
@@ -72,7 +85,9 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
       kind: 'stale',
       text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
       advice:
-        problems.length > 0 || hasFault || lastRun?.outcome === 'paused' ? '' : `to catch up: proxroll run${formatScheduleOption(name)}`,
+        problems.length > 0 || hasFault || status.isRetry === true || lastRun?.outcome === 'paused'
+          ? ''
+          : `to catch up: proxroll run${formatScheduleOption(name)}`,
     });
   return [
     ...problems,
@@ -111,7 +126,6 @@ export function formatScheduleStatus(
   const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
   const advice = (text: string) => (text === '' ? [] : wrapAdvice('    next: ', text, width));
   const withoutNextRun = isTimerKnown ? 'not scheduled' : 'unknown';
-  const holdNote = status.isOnHold === true ? ', skipped because of the hold' : '';
   const missingApproval =
     status.resumesAtMs === undefined
       ? [...line('approval', 'none yet'), ...advice(`review and approve its plan: proxroll approve${formatScheduleOption(name)}`)]
@@ -128,7 +142,7 @@ export function formatScheduleStatus(
     ...(queuedSinceMs === undefined ? [] : line('queued', describeQueuedStart(queuedSinceMs))),
     ...(status.resumesAtMs === undefined ? [] : line('continues', formatWeekdayDateTime(status.resumesAtMs))),
     ...(showsNextRun
-      ? line('next run', nextRunAtMs === undefined ? withoutNextRun : `${formatWeekdayDateTime(nextRunAtMs)}${holdNote}`)
+      ? line('next run', nextRunAtMs === undefined ? withoutNextRun : `${formatWeekdayDateTime(nextRunAtMs)}${formatNextRunNote(status)}`)
       : []),
     ...line('last run', lastRun === undefined ? 'none yet' : `${formatDateTime(lastRun.atMs)}, ${describeLastResult(lastRun)}`),
     ...(lastRun === undefined || isScheduleSuccess(lastRun)

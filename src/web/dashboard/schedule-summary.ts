@@ -37,8 +37,8 @@ export function summarizeSchedules(
   };
 }
 
-function findNextWorkMs({ resumesAtMs, nextRunAtMs, isOnHold, missesWindow, heldUpBy }: ScheduleStatus): number | undefined {
-  const isSkipped = isOnHold === true || missesWindow === true || heldUpBy !== undefined;
+function findNextWorkMs({ resumesAtMs, nextRunAtMs, isOnHold, missesWindow, heldUpBy, blockers }: ScheduleStatus): number | undefined {
+  const isSkipped = isOnHold === true || missesWindow === true || heldUpBy !== undefined || blockers !== undefined;
   return resumesAtMs ?? (isSkipped ? undefined : nextRunAtMs);
 }
 

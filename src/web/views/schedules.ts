@@ -9,6 +9,7 @@ import type { WebUiViewData } from '../page-data.ts';
 import type { ScheduleFacts } from '../schedule-facts.ts';
 import { formatAge, renderBadge } from './components.ts';
 import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
+import { formatNextRunNote } from '../../report/status/schedules.ts';
 
 export function renderScheduleList({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
   const schedules = rootFacts?.schedules;
@@ -23,7 +24,7 @@ function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
   const planPath = getPlanPagePath(name === defaultScheduleName ? undefined : name);
   return markup`<li class="card"><p><b>${name}</b> <span class="soft">${settings}</span>
     ${isQueued ? renderBadge('neutral', 'queued') : emptyHtml} ${requiresApproval ? approval : emptyHtml}</p>
-    <p>Next run: ${next}. <a href="${planPath}">${requiresApproval && approved === undefined ? 'Review and approve the plan' : 'View the plan'}</a></p>
+    <p>Next run: ${next}${formatNextRunNote(schedule)}. <a href="${planPath}">${requiresApproval && approved === undefined ? 'Review and approve the plan' : 'View the plan'}</a></p>
     ${renderLastRun(schedule, nowMs)}
     ${problems.map(
       ({ kind, text, advice }) =>

@@ -12,6 +12,8 @@ import {
   type ScheduleTurn,
 } from '../../../src/engine/schedules/take-turns.ts';
 import { at, ScheduleSite } from './schedule-site.ts';
+import { Journal } from '../../../src/engine/journal/journal.ts';
+import { saveUsedApproval, withdrawApprovals } from '../../../src/engine/planning/approval.ts';
 
 const named = `schedules:
   guests: { schedule: sun 05:00, reboot: never }
@@ -67,7 +69,7 @@ test('begins the start that has waited longest, and remembers it until its turn 
   assert.deepEqual(await service.start('06:00'), guestsTurn);
   const { waiting, starting } = await service.readQueue();
   assert.deepEqual([waiting, starting], [[nodesStart], { ...guestsStart, previousRun }]);
-  await service.clock.drive(endScheduleTurn(service.runtime.ports.store));
+  await service.clock.drive(endScheduleTurn(service.runtime.ports.store, guestsTurn, { kind: 'blocked', findings: [] }));
   assert.equal((await service.readQueue()).starting, undefined);
 });
 
@@ -184,14 +186,14 @@ test('records the start of a service that has failed', async () => {
 });
 
 for (const [state, time, kind, isWoken, expected, isAttempt] of [
-  [undefined, '05:00', 'timer', false, {}, false],
+  [undefined, '05:00', 'timer', false, { begins: 'default' }, false],
   [undefined, '05:00', 'timer', true, 'not-due', false],
   [undefined, '05:00', 'operator', true, {}, false],
-  [undefined, '06:00', 'timer', true, {}, false],
-  ['interrupted', '05:00', 'timer', true, {}, false],
-  ['asked', '08:00', 'timer', true, {}, false],
+  [undefined, '06:00', 'timer', true, { begins: 'default' }, false],
+  ['interrupted', '05:00', 'timer', true, { resumes: '20260301-0400-0001' }, true],
+  ['asked', '06:00', 'timer', true, { heldUp: [] }, false],
   ['window.closed', '05:00', 'timer', true, 'not-due', false],
-  ['window.closed', '08:00', 'timer', true, {}, true],
+  ['window.closed', '08:00', 'timer', true, { resumes: '20260301-0400-0001' }, true],
 ] as const)
   test(`with one schedule and ${state ?? 'no run'}, the ${kind} at ${time} ${isWoken ? 'with' : 'without'} a wake time ${expected === 'not-due' ? 'does nothing' : 'goes ahead'}`, async () => {
     const service = new Service(single);
@@ -200,17 +202,10 @@ for (const [state, time, kind, isWoken, expected, isAttempt] of [
     assert.deepEqual([await service.start(time, kind), service.hasTriedToResume(run ?? '')], [expected, isAttempt]);
   });
 
-test('once the named schedules are removed, their queue starts nothing and is deleted for good', async () => {
+test('once the named schedules are removed, their queue starts nothing', async () => {
   const service = new Service(single).withQueue('05:00', [guestsStart]);
-  assert.deepEqual(
-    [await service.start('05:01'), await service.start('05:02'), await service.end('05:03')],
-    ['not-due', 'not-due', [[], false]],
-  );
-  assert.deepEqual(await service.start('05:30'), {});
-  await service.clock.drive(endScheduleTurn(service.runtime.ports.store));
-  assert.deepEqual(await service.clock.drive(dropWaitingStarts(service.runtime)), []);
-  await service.end('05:31');
-  assert.deepEqual([...service.files.keys()], []);
+  assert.deepEqual([await service.start('05:01'), await service.end('05:03')], ['not-due', [[], false]]);
+  assert.deepEqual(await service.start('05:30'), { begins: 'default' });
 });
 
 test('a cancellation drops the waiting starts, and keeps a paused run from continuing in this window', async () => {
@@ -255,16 +250,16 @@ test('asks for another start to report one that a paused run has made expire', a
   assert.deepEqual([await service.end('05:10'), service.files.has('wake-at')], [[['guests'], true], false]);
 });
 
-for (const [what, config, began, keepsOptions] of [
-  ['named schedules', named, ofNodes, false],
-  ['one schedule', single, {}, true],
+for (const [what, config, began] of [
+  ['named schedules', named, ofNodes],
+  ['one schedule', single, {}],
 ] as const)
   test(`with ${what}, asks to be woken for the window of a paused run, or started at once if that is open`, async () => {
     const service = new Service(config);
     await service.addRun('window.closed', began);
     service.files.set('request.env', 'PROXROLL_ARGS=pve2\n');
     assert.deepEqual(await service.end('07:30'), [[], false]);
-    assert.deepEqual([service.files.get('wake-at'), service.files.has('request.env')], [`${at('08:00') / 1000}\n`, keepsOptions]);
+    assert.deepEqual([service.files.get('wake-at'), service.files.has('request.env')], [`${at('08:00') / 1000}\n`, false]);
     assert.deepEqual(await service.end('08:10'), [[], true]);
   });
 
@@ -280,3 +275,39 @@ test('a start that a cancellation has dropped is not queued again', async () => 
   await service.clock.drive(dropWaitingStarts(service.runtime));
   assert.equal(await service.start('05:02'), 'not-due');
 });
+
+test('with one schedule, a cancelled run is not followed by the start that has passed during it', async () => {
+  const service = new Service('schedule: sun 05:00').withQueue('04:00');
+  await service.advanceTo('05:30');
+  await service.clock.drive(dropWaitingStarts(service.runtime));
+  assert.deepEqual([await service.end('05:31'), await service.start('05:32')], [[[], false], 'not-due']);
+});
+
+test('the configured time of an only schedule starts nothing if a drop-in has replaced it', async () => {
+  const timer = 'ActiveState=active\nTimersCalendar={ OnCalendar=Mon *-*-* 01:00:00 ; next_elapse=@1 }\n';
+  assert.deepEqual(await new Service(single, timer).withQueue('04:00').end('06:10'), [[], false]);
+  const woken = new Service(single, `${timer}SubState=running\n`);
+  woken.files.set('wake-at', '0\n');
+  assert.deepEqual(await woken.start('08:30'), { begins: 'default' });
+});
+
+const postponed = { code: 'check.blocked', headline: '', evidence: '', advice: '' } as const;
+for (const [what, end, isWithdrawn, isRetried] of [
+  ['a postponed run', { postponed }, false, true],
+  ['a postponed run whose approval was withdrawn meanwhile', { postponed }, true, false],
+  ['a cancelled run', {}, false, false],
+] as const)
+  test(`${what} ${isRetried ? 'keeps' : 'loses'} its start and approval, even if its process dies at once`, async () => {
+    const service = new Service(`${single}\ntimer: approved-plans`);
+    const { clock } = service;
+    const { store } = service.runtime.ports;
+    await service.start('06:00');
+    const journal = await clock.drive(Journal.open(store, clock, await service.addRun('interrupted', { trigger: 'timer' })));
+    await clock.drive(saveUsedApproval(store, { digest: '0123456789ab', atMs: 0 }, 'default'));
+    if (isWithdrawn) await clock.drive(withdrawApprovals(store));
+    await clock.drive(journal.record({ type: 'run.abandoned', outstanding: [], ...end }));
+    service.files.set('wake-at', '0\n');
+    assert.equal(await service.start('06:30'), 'not-due');
+    assert.deepEqual(await service.start('08:00'), isRetried ? { begins: 'default' } : 'not-due');
+    assert.deepEqual([service.files.has('approved.json'), service.files.has('used-approval.json')], [isRetried, false]);
+  });

@@ -1,0 +1,31 @@
+/** Finds the date that messages give for the timer's next attempt at a schedule. */
+import { findSchedule } from '../../config/schedules.ts';
+import { findFirstUnheldMs, isHeldAt } from '../../model/cluster/hold.ts';
+import { findNextStartMs } from '../../model/time/schedule-times.ts';
+import { readClusterHoldFile } from '../safety/cluster-hold.ts';
+import { getConfiguredWindowStatus } from '../safety/time-left.ts';
+import { isLastScheduleRemoved } from './missed-starts.ts';
+import { readScheduleQueue } from './queue.ts';
+import { listRetries } from './retries.ts';
+import { getLocalShell, readTimerState, type ScheduleEnvironment } from './timer-state.ts';
+
+export interface NextAttempt {
+  readonly atMs: number;
+  readonly isRetry: boolean;
+}
+
+/** Returns `undefined` if no date can be promised, for example because the timer is off or a hold has no end. */
+export async function readNextAttempt(environment: ScheduleEnvironment, name: string): Promise<NextAttempt | undefined> {
+  const { config, ports } = environment;
+  const schedule = findSchedule(config, name);
+  const queue = await readScheduleQueue(ports.store);
+  const timer = await readTimerState(environment);
+  if (schedule === undefined || timer?.isActive !== true || isLastScheduleRemoved(queue, config)) return undefined;
+  const hold = await readClusterHoldFile(getLocalShell(environment));
+  const retry = (await listRetries(ports.store, config, queue)).find((start) => start.name === name);
+  if (retry !== undefined && !isHeldAt(hold, retry.dueAtMs)) return { atMs: retry.dueAtMs, isRetry: true };
+  if (timer.hasOtherTimes) return undefined;
+  const findNextMs = (afterMs: number): number => findNextStartMs(schedule.times, config.time_zone, afterMs) ?? Infinity;
+  const atMs = findFirstUnheldMs(hold, findNextMs(ports.clock.now()), findNextMs);
+  return Number.isFinite(atMs) && getConfiguredWindowStatus(schedule.config, atMs).kind !== 'closed' ? { atMs, isRetry: false } : undefined;
+}

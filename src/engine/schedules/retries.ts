@@ -1,0 +1,98 @@
+/**
+ * Decides whether a schedule's work is still due, and when the timer tries it again.
+ *
+ * A start is stored as unserved before it is tried, so a refusal, an error and a kill all leave it due. The journal of the run that
+ * follows says whether it has been served. A start that a person has cancelled, held or not approved is removed instead.
+ */
+import { findSchedule, type Schedule } from '../../config/schedules.ts';
+import type { Config } from '../../config/schema.ts';
+import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
+import { listStartsMs } from '../../model/time/schedule-times.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { isRunOver } from '../journal/run-state.ts';
+import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
+import { leavesWorkDue } from '../journal/work-due.ts';
+import { readApprovalFile } from '../planning/approval-file.ts';
+import { settleUsedApproval } from '../planning/approval.ts';
+import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
+import { findScheduleOfRun } from './holding-run.ts';
+import type { QueuedStart, ScheduleQueue, UnservedStart } from './queue.ts';
+
+type WorkState =
+  | { readonly kind: 'settled' | 'in-progress' }
+  | { readonly kind: 'due'; readonly triedAtMs: number; readonly restoresApproval: boolean };
+
+/** Returns when the next window opens, or `undefined` if there is none or the schedule starts by the end of that window anyway. */
+export function findRetryMs({ times, config }: Schedule, triedAtMs: number): number | undefined {
+  const opensAtMs = getFollowingWindowMs(config, triedAtMs);
+  const window = getConfiguredWindowStatus(config, opensAtMs);
+  if (window.kind !== 'open') return undefined;
+  const startsMs = listStartsMs(times, config.time_zone, triedAtMs, opensAtMs + window.leftMinutes * 60_000);
+  return startsMs.some((startMs) => getConfiguredWindowStatus(config, startMs).kind === 'open') ? undefined : opensAtMs;
+}
+
+/** A start outside its schedule's windows was never allowed, so it leaves nothing due. */
+export function addUnservedStart(queue: ScheduleQueue, { name, dueAtMs }: QueuedStart, config: Config, nowMs: number): ScheduleQueue {
+  const schedule = findSchedule(config, name);
+  if (schedule === undefined || getConfiguredWindowStatus(schedule.config, dueAtMs).kind === 'closed') return queue;
+  const { unserved = [] } = removeUnservedStarts(queue, [name]);
+  return { ...queue, unserved: [...unserved, { name, triedAtMs: nowMs }] };
+}
+
+export function removeUnservedStarts(queue: ScheduleQueue, names: readonly string[]): ScheduleQueue {
+  return { ...queue, unserved: queue.unserved?.filter(({ name }) => !names.includes(name)) ?? [] };
+}
+
+/** Lists the next attempt of each schedule whose work is due and not queued yet. Its time may have passed. */
+export async function listRetries(store: StateStore, config: Config, queue: ScheduleQueue): Promise<readonly QueuedStart[]> {
+  const retries: QueuedStart[] = [];
+  for (const { name, triedAtMs } of queue.unserved ?? []) {
+    const schedule = findSchedule(config, name);
+    if (schedule === undefined || queue.waiting.some((start) => start.name === name)) continue;
+    const work = await readWorkState(store, schedule, triedAtMs);
+    const dueAtMs = work.kind === 'due' ? findRetryMs(schedule, work.triedAtMs) : undefined;
+    if (dueAtMs !== undefined) retries.push({ name, dueAtMs });
+  }
+  return retries;
+}
+
+/** Applies the runs that have ended to the unserved starts and their approvals. The caller must hold the run lock, and save the result. */
+export async function settleUnservedStarts(store: StateStore, config: Config, queue: ScheduleQueue): Promise<ScheduleQueue> {
+  const unserved: UnservedStart[] = [];
+  for (const start of queue.unserved ?? []) {
+    const schedule = findSchedule(config, start.name);
+    const work = schedule && (await readWorkState(store, schedule, start.triedAtMs));
+    // A manual run may use another configuration file, so an unknown schedule need not have been removed.
+    if (work === undefined || work.kind === 'in-progress') unserved.push(start);
+    else await settleUsedApproval(store, start.name, work.kind === 'due' && work.restoresApproval ? 'restore' : 'delete');
+    if (work?.kind === 'due') unserved.push({ name: start.name, triedAtMs: work.triedAtMs });
+  }
+  return { ...queue, unserved };
+}
+
+async function readWorkState(store: StateStore, schedule: Schedule, triedAtMs: number): Promise<WorkState> {
+  const work = await judgeLaterRuns(store, schedule, triedAtMs);
+  if (work.kind !== 'due' || !triggerRequiresPlanApproval({ kind: 'timer' }, schedule.config)) return work;
+  const used = work.restoresApproval ? await readApprovalFile(store, schedule.name, 'used') : undefined;
+  return (used ?? (await readApprovalFile(store, schedule.name))) === undefined ? { kind: 'settled' } : work;
+}
+
+async function judgeLaterRuns(store: StateStore, schedule: Schedule, triedAtMs: number): Promise<WorkState> {
+  const headers = await listRunHeaders(store);
+  const newest = headers.filter((header) => findScheduleOfRun(header) === schedule.name).at(-1);
+  const stored = newest && (await readRun(store, newest.run));
+  // A damaged journal may hide a cancellation.
+  if (stored?.readable === false && (newest?.beganAtMs ?? Infinity) >= triedAtMs) return { kind: 'settled' };
+  const state = stored?.readable === true ? stored.state : undefined;
+  if (state !== undefined && !isRunOver(state)) return { kind: 'in-progress' };
+  const fullRuns = headers.filter(
+    (header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true && (header.beganAtMs ?? 0) > triedAtMs,
+  );
+  if ((await findLastSuccess(store, fullRuns)) !== undefined) return { kind: 'settled' };
+  if (state === undefined || state.lastAtMs <= triedAtMs || state.refused !== undefined)
+    return { kind: 'due', triedAtMs, restoresApproval: false };
+  if (!leavesWorkDue(state)) return { kind: 'settled' };
+  // One node that is always skipped must not keep the schedule's later starts to the versions of an old approval.
+  const restoresApproval = state.phase !== 'finished' || findRetryMs(schedule, state.lastAtMs) !== undefined;
+  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval };
+}
