@@ -323,7 +323,7 @@ export interface CliActions {
    */
   readHoldFiles(node: string | undefined): Promise<readonly HoldFileContents[]>;
   /**
-   * Removes the hold file that `hold` writes.
+   * Releases the hold that is in force or, if there is none, those that begin later.
    *
    * @throws CommandRefusedError if the node does not exist.
    */
@@ -375,7 +375,7 @@ export interface CliActions {
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */
   readClusterHold(atMs?: number): Promise<ClusterHold | undefined>;
-  /** Lists the current holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown. */
+  /** Lists the current and later holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown. */
   holds(): Promise<readonly HoldStatus[]>;
   /** Lists the other cluster members that this node sees as online. */
   listOtherNodes(): Promise<readonly { readonly name: string; readonly address: string }[]>;

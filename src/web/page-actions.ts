@@ -75,6 +75,7 @@ const factsSchema = z.strictObject({
   /** A one-line description of each active hold. A hold keeps proxroll from patching a node or the whole cluster. */
   holds: z.array(z.string()),
   isClusterOnHold: z.boolean().optional(),
+  isNextRunOnHold: z.boolean().optional(),
   /** True if the timer only runs approved plans. */
   requiresApproval: z.boolean().optional(),
   /** The last attempt to start a run, if it was refused or is still waiting. */

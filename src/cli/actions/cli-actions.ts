@@ -164,6 +164,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       aheadMs,
       onRefresh,
     }) => {
+      const scheduled = forSchedule(schedule);
+      const config = aheadMs === undefined ? scheduled.config : { ...scheduled.config, plannedStartMs: clock.now() + aheadMs };
       const planning = await withKernelPolicy(
         withoutMaintenanceWindows(await forNewRun(schedule, trigger.kind)),
         trigger,

@@ -4,13 +4,22 @@ import { holdFilesQuery, removeHoldFile, writeHoldFile } from '../../clients/lin
 import { readClusterMembers } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { clusterHoldPath, formatHoldFile, nodeHoldPath } from '../../model/cluster/hold.ts';
+import {
+  clusterHoldPath,
+  divideHoldPeriods,
+  formatHoldFile,
+  formatHoldPeriods,
+  maxHoldFileBytes,
+  nodeHoldPath,
+  parseHoldPeriods,
+  type HoldRequest,
+} from '../../model/cluster/hold.ts';
 import { readClusterHold } from '../../engine/safety/cluster-hold.ts';
 import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
 import type { CliActions } from '../interfaces.ts';
-import { createUnknownNodeError } from '../errors.ts';
+import { CommandRefusedError, createUnknownNodeError } from '../errors.ts';
 
 export function createHoldActions(
   runtime: Runtime,
@@ -19,18 +28,12 @@ export function createHoldActions(
 ): Pick<CliActions, 'hold' | 'readHoldFiles' | 'unhold' | 'readClusterHold' | 'holds'> {
   const { shell, clock, store } = runtime.ports;
   return {
-    hold: async (node, request) => {
-      const text = formatHoldFile({ ...request, ...omitUndefined({ by: caller }) });
-      await (node === undefined
-        ? writeHoldFile(localShell, clusterHoldPath, text)
-        : writeHoldFile(await getNodeShell(node), nodeHoldPath, text));
-    },
+    hold: (node, request) => changeHold(node, { ...request, ...omitUndefined({ by: caller }) }),
     readHoldFiles: async (node) =>
       node === undefined
         ? runQuery(localShell, holdFilesQuery([clusterHoldPath]))
         : runQuery(await getNodeShell(node), holdFilesQuery(runtime.config.hold_paths)),
-    unhold: async (node) =>
-      node === undefined ? removeHoldFile(localShell, clusterHoldPath) : removeHoldFile(await getNodeShell(node), nodeHoldPath),
+    unhold: (node) => changeHold(node, 'release'),
     readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
     holds: async () => {
       const holds = await readCurrentHolds(localShell, runtime);
@@ -38,6 +41,23 @@ export function createHoldActions(
       return holds.filter(({ known, node }) => known || !rebooting.some((name) => name === node));
     },
   };
+
+  async function changeHold(node: string | undefined, change: HoldRequest | 'release'): Promise<void> {
+    const hostShell = node === undefined ? localShell : await getNodeShell(node);
+    const path = node === undefined ? clusterHoldPath : nodeHoldPath;
+    const [file] = await runQuery(hostShell, holdFilesQuery([path]));
+    const { kept } = divideHoldPeriods(file?.text, change, clock.now());
+    if (kept.length === 0)
+      return change === 'release' ? removeHoldFile(hostShell, path) : writeHoldFile(hostShell, path, formatHoldFile(change));
+    const text = formatHoldPeriods([...kept, ...(change === 'release' ? [] : parseHoldPeriods(formatHoldFile(change)))]);
+    if (Buffer.byteLength(text) > maxHoldFileBytes)
+      throw new CommandRefusedError(
+        'nothing was changed: the holds do not fit into one file',
+        '',
+        'give a shorter reason, or release the other holds',
+      );
+    await writeHoldFile(hostShell, path, text);
+  }
 
   /** A node that the run is rebooting cannot answer, and the run's status already says so. */
   async function listRebootingNodes(): Promise<readonly string[]> {

@@ -103,11 +103,14 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     actions.readLastStart(),
     actions.readOpenProblems(),
   ]);
+  const isClusterHeldAt = (ms: number): boolean =>
+    holds.some((hold) => hold.known && hold.node === undefined && isHoldActive(hold.text, ms));
   return {
     holds: holds.map((hold) =>
       hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
     ),
-    isClusterOnHold: holds.some(({ known, node }) => known && node === undefined),
+    isClusterOnHold: isClusterHeldAt(atMs),
+    ...(next !== undefined && isClusterHeldAt(next.startsMs) ? { isNextRunOnHold: true } : {}),
     requiresApproval: config.timer === 'approved-plans',
     others: [...others],
     ...omitUndefined({

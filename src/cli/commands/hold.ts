@@ -3,11 +3,15 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
   clusterHoldPath,
+  divideHoldPeriods,
   findActiveHold,
+  formatHoldPeriods,
   formatHoldSummary,
   isProxrollHoldFile,
   nodeHoldPath,
   isHoldActive,
+  type HoldPeriod,
+  type HoldRequest,
 } from '../../model/cluster/hold.ts';
 import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { parsePointInTime } from '../../model/time/point-in-time.ts';
@@ -20,6 +24,7 @@ import { holdOutput } from '../json/controls.ts';
 interface HoldOptions {
   readonly cluster?: true;
   readonly reason: string;
+  readonly from?: string;
   readonly until?: string;
   readonly force?: true;
   readonly json?: true;
@@ -41,6 +46,7 @@ export function addHoldCommands(program: Command, session: CliSession): void {
     .argument('[node]', "the node's short name")
     .option('--cluster', 'put the whole cluster on hold, so that no scheduled run starts')
     .option('--reason <text>', 'the reason for the hold, which is shown together with your user name', '')
+    .option('--from <time>', 'when the hold begins, if not at once; a relative --until then counts from that time')
     .option('--until <time>', "when the hold expires: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
     .option('--force', 'replace a manually created hold file without asking')
     .option('--json', 'print the result as JSON')
@@ -72,9 +78,11 @@ function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions
 }
 
 async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {
-  const { reason, until, json } = options;
+  const { reason, json } = options;
   const { node, title, path } = target;
-  const untilMs = until === undefined ? undefined : parseHoldEnd(title, until, session.environment.clock.now());
+  const nowMs = session.environment.clock.now();
+  const times = parseHoldTimes(title, options, nowMs);
+  const { fromMs, untilMs } = times;
   const config = await session.config();
   if (node !== undefined && !config.hold_paths.includes(path))
     throw new CommandRefusedError(
@@ -84,16 +92,37 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
     );
   const actions = await session.connect();
   const existing = (await actions.readHoldFiles(node)).find((file) => file.path === path);
-  if (!(await confirmHoldChange(session, title, existing, options, 'Replace it?'))) return;
-  await actions.hold(node, { reason, ...omitUndefined({ untilMs }) });
-  if (json)
-    session.printJson(holdOutput, { ...toTargetJson(target), held: true, reason, ...omitUndefined({ untilMs, replaced: existing?.text }) });
-  else {
-    session.print(
-      `${title} is on hold${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Release it with: ${target.release}`,
+  const isHeld = existing !== undefined && isHoldActive(existing.text, nowMs);
+  if (fromMs !== undefined && isHeld && !isProxrollHoldFile(existing.text))
+    throw new CommandRefusedError(
+      `nothing was changed: ${title} has a hand-written hold, to which no later one can be added`,
+      `${path}: ${summarizeHoldFile(existing)}`,
+      `replace it first: proxroll hold ${node ?? '--cluster'} --force`,
     );
-    if (existing !== undefined) session.print(`This replaces the previous hold: ${summarizeHoldFile(existing)}`);
-  }
+  if (!(await confirmHoldChange(session, title, existing, options, 'Replace it?'))) return;
+  await actions.hold(node, { reason, ...times });
+  const { kept, removed } = divideHoldPeriods(existing?.text, times, nowMs);
+  const replaced = joinPeriods(removed);
+  if (json)
+    return session.printJson(holdOutput, {
+      ...toTargetJson(target),
+      held: fromMs === undefined || isHeld,
+      reason,
+      ...times,
+      ...omitUndefined({ replaced }),
+    });
+  const state = fromMs === undefined ? 'is on hold' : `will be on hold from ${formatDateTime(fromMs)}`;
+  session.print(`${title} ${state}${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Release it with: ${target.release}`);
+  if (replaced !== undefined) session.print(`This replaces the previous hold: ${summarizeHoldFile({ text: replaced })}`);
+  printKeptPeriods(session, kept);
+}
+
+function joinPeriods(periods: readonly HoldPeriod[]): string | undefined {
+  return periods.length === 0 ? undefined : formatHoldPeriods(periods).trim();
+}
+
+function printKeptPeriods(session: CliSession, periods: readonly HoldPeriod[]): void {
+  for (const period of periods) session.print(`This hold stays: ${summarizeHoldFile(period)}`);
 }
 
 async function unhold(session: CliSession, target: HoldTarget, options: Omit<HoldOptions, 'reason'>): Promise<void> {
@@ -103,16 +132,21 @@ async function unhold(session: CliSession, target: HoldTarget, options: Omit<Hol
   const existing = files.find((file) => file.path === path);
   if (!(await confirmHoldChange(session, title, existing, options, 'Release it?'))) return;
   await actions.unhold(node);
+  const nowMs = session.environment.clock.now();
+  const periods = divideHoldPeriods(existing?.text, 'release', nowMs);
+  const removed = joinPeriods(periods.removed);
   const other = findActiveHold(
     files.filter((file) => file !== existing),
-    session.environment.clock.now(),
+    nowMs,
   );
-  if (options.json)
-    session.printJson(holdOutput, { ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: existing?.text }) });
+  if (options.json) session.printJson(holdOutput, { ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed }) });
   else if (other !== 'none') session.print(formatHoldBlock({ ...omitUndefined({ node }), known: true, ...other }, session.textOptions()));
-  else if (existing === undefined) session.print(`${title} was not on hold.`);
-  else if (formatHoldSummary(existing.text) === '') session.print(`${title} is no longer on hold.`);
-  else session.print(`${title} is no longer on hold. The hold was: ${summarizeHoldFile(existing)}`);
+  else if (removed === undefined) session.print(`${title} was not on hold.`);
+  else if (periods.removed.some(({ fromMs }) => fromMs > nowMs))
+    session.print(`${title} will not be on hold. The hold was: ${summarizeHoldFile({ text: removed })}`);
+  else if (formatHoldSummary(removed) === '') session.print(`${title} is no longer on hold.`);
+  else session.print(`${title} is no longer on hold. The hold was: ${summarizeHoldFile({ text: removed })}`);
+  if (!options.json) printKeptPeriods(session, periods.kept);
 }
 
 function toTargetJson({ node }: HoldTarget) {
@@ -146,26 +180,31 @@ async function confirmHoldChange(
   return false;
 }
 
-function summarizeHoldFile({ text }: HoldFileContents): string {
+function summarizeHoldFile({ text }: Pick<HoldFileContents, 'text'>): string {
   return toSingleLine(formatHoldSummary(text)) || 'no reason given';
 }
 
 /**
- * Parses the value of `--until`, the time at which a hold expires.
+ * Parses `--from` and `--until`. A hold whose beginning has passed, such as `today`, begins at once.
  *
- * @throws CommandRefusedError if the text is not a valid time, or is in the past.
+ * @throws CommandRefusedError if a text is not a valid time, or if the hold would never be in force.
  */
-function parseHoldEnd(node: string, text: string, nowMs: number): number {
-  const what = `${node} was not put on hold`;
-  const now = `the time on this node is ${formatDateTime(nowMs)}`;
-  const end = parsePointInTime(text, nowMs);
-  if ('wrong' in end)
-    throw new CommandRefusedError(
-      `${what}: ${end.wrong}`,
-      now,
-      "give --until a value such as 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', 'sun 08:00', 2h or 3d",
-    );
-  if (end.ms <= nowMs)
-    throw new CommandRefusedError(`${what}: ${formatDateTime(end.ms)} is in the past`, now, 'give a time in the future, or omit --until');
-  return end.ms;
+function parseHoldTimes(title: string, { from, until }: HoldOptions, nowMs: number): Pick<HoldRequest, 'fromMs' | 'untilMs'> {
+  const refuse = (why: string, advice: string): never => {
+    throw new CommandRefusedError(`${title} was not put on hold: ${why}`, `the time on this node is ${formatDateTime(nowMs)}`, advice);
+  };
+  const parse = (option: string, text: string, baseMs: number): number => {
+    const time = parsePointInTime(text, baseMs);
+    return 'ms' in time
+      ? time.ms
+      : refuse(time.wrong, `give ${option} a value such as 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', 'sun 08:00', 2h or 3d`);
+  };
+  const fromMs = from === undefined ? nowMs : Math.max(nowMs, parse('--from', from, nowMs));
+  // `tomorrow` names a day of the calendar, wherever the hold begins.
+  const untilMs = until === undefined ? undefined : parse('--until', until, /today|tomorrow/i.test(until) ? nowMs : fromMs);
+  if (untilMs !== undefined && untilMs <= nowMs)
+    refuse(`${formatDateTime(untilMs)} is in the past`, 'give a time in the future, or omit --until');
+  if (untilMs !== undefined && untilMs <= fromMs)
+    refuse('the hold would end before it begins', `give --until a time after ${formatDateTime(fromMs)}`);
+  return omitUndefined({ fromMs: fromMs > nowMs ? fromMs : undefined, untilMs });
 }

@@ -27,6 +27,7 @@ import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { withCurrentResumeDate } from '../../engine/safety/time-left.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
+import { isPlannedHold } from '../../model/cluster/hold.ts';
 
 const watchHint = 'Watch it: proxroll status --follow';
 
@@ -47,7 +48,8 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       }
       const lostDrain = await reportOrphanedDrain(session, actions);
       if (lostDrain !== undefined) session.exit = Exit.paused;
-      const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
+      const [newest, allHolds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
+      const holds = allHolds.filter((hold) => !isPlannedHold(hold));
       const stored = await actions.readLastStart();
       const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
       const schedules = await actions.readSchedules({ includesOnlySchedule: true });
@@ -67,6 +69,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const optionalFields = omitUndefined({
         problems: problems.length === 0 ? undefined : problems,
         starting: isStarting || undefined,
+        plannedHolds: allHolds.some(isPlannedHold) ? allHolds.filter(isPlannedHold) : undefined,
         lastStart,
         lostDrain,
         nextRunAtMs: nextRun?.startsMs,
@@ -81,7 +84,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         (hasNamed && schedules.some(({ name }) => name === defaultScheduleName) && lastStart.trigger === 'timer')
           ? []
           : [formatLastRunStartAttempt(lastStart, session.textOptions())]),
-        ...holds.map((hold) => formatHoldBlock(hold, session.textOptions())),
+        ...allHolds.map((hold) => formatHoldBlock(hold, session.textOptions())),
         // The inventory summary is omitted during a run, because it is out of date and the run's progress is more informative.
         ...(isServiceActive ? [] : [formatInventorySummary(inventory, clock.now(), session.textOptions(), problems)]),
         ...(schedules ?? []).map((schedule) =>

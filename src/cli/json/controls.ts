@@ -36,6 +36,7 @@ interface HoldResult {
   readonly cluster?: boolean | undefined;
   readonly held: boolean;
   readonly reason?: string | undefined;
+  readonly fromMs?: number;
   readonly untilMs?: number;
   readonly replaced?: string;
   readonly removed?: string;
@@ -49,6 +50,7 @@ export const holdOutput = named(
     cluster: [flag, 'True if it is about the whole cluster.'],
     held: [boolean, 'True if it is on hold now.'],
     reason: [optional(text), 'The reason that was given.'],
+    fromMs: [optional(number), 'When the hold begins, if not at once.'],
     untilMs: [optional(number), 'When the hold expires.'],
     replaced: [optional(text), 'The content of the hold file that was replaced.'],
     removed: [optional(text), 'The content of the hold file that was removed.'],

@@ -153,6 +153,7 @@ export const runFields: Fields<Pick<RunStatus, SharedKey | 'paused' | 'scheduleN
 const hold = object<HoldStatus>({
   node: [optional(text), 'The node. It is missing if the whole cluster is on hold, or if the nodes could not be listed.'],
   known: [boolean, 'False if the hold files could not be read.'],
+  isPlanned: [flag, 'True if it begins later.'],
   path: [optional(text), 'The hold file.'],
   text: [optional(text), 'Its content.'],
   why: [optional(text), 'Why the files could not be read.', { as: 'reason' }],
@@ -163,6 +164,7 @@ interface ClusterStatus {
   readonly problems?: readonly MachineProblem[];
   readonly starting?: boolean;
   readonly holds?: readonly HoldStatus[];
+  readonly plannedHolds?: readonly HoldStatus[];
   readonly updates?: ReturnType<typeof buildInventorySummaryJson>;
   readonly lastStart?: Omit<LastRunStartAttempt, 'state'> & { readonly state: LastRunStartAttempt['state'] | 'interrupted' };
   readonly lostDrain?: OrphanedDrain;
@@ -181,6 +183,7 @@ const clusterStatusFields: Fields<ClusterStatus> = {
   problems: [optional(list(openProblem)), 'The open problems of all machines, if there are any (`status` only).'],
   starting: [optional(boolean), 'True if proxroll.service has been started, and has not begun or resumed a run yet (`status` only).'],
   holds: [optional(list(hold)), 'The holds on the cluster and its nodes (`status` only).'],
+  plannedHolds: [optional(list(hold)), 'The holds that begin later, where none is in force.'],
   updates: [optional(inventorySummary), 'A summary of the pending updates (`status` only).'],
   lastStart: [optional(lastStart), 'The last attempt to start a run, if it started none (`status` only).'],
   lostDrain: [optional(lostDrain), 'A drained node whose journal is lost (`status` only).'],

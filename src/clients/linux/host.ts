@@ -1,5 +1,5 @@
 /** Queries any Linux host for its boot id, clock, memory, disk space, reboot requests and holds. */
-import type { HoldPath } from '../../model/cluster/hold.ts';
+import { maxHoldFileBytes, type HoldPath } from '../../model/cluster/hold.ts';
 import type { FileSystemFacts, HoldFileContents, MemoryFacts } from '../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
@@ -232,7 +232,7 @@ export function listPackagesRequiringReboot(
  * may be empty. `head -v` prints each file's name even if the file is empty, and exits with 1 if a file is missing.
  */
 export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFileContents[]> {
-  const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', '1000', '--', ...paths);
+  const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', String(maxHoldFileBytes), '--', ...paths);
   return rawQuery(command, (result, _source, fail) => {
     const errors = listProgramStderrLines(result, 'head');
     const readErrors = errors.filter((line) => !line.includes('No such file or directory'));

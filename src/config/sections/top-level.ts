@@ -305,6 +305,8 @@ function findTimeZoneByCity(city: string): string | undefined {
 type WithRunPurpose = {
   /** The node that `proxroll drain` empties. The engine sets this for a drain run; it is not a key of the configuration file. */
   readonly manualNode?: string;
+  /** The start of the run that an advance notice is planned for. The holds of that time apply. */
+  readonly plannedStartMs?: number;
   /** Which waits for new kernels apply. The engine sets this from the trigger of a run. */
   readonly kernelPolicy?: KernelWaitPolicy;
   /** The only versions that may be installed. The engine sets this for a run under an approval. */

@@ -1,4 +1,9 @@
-/** A hold file excludes a machine from runs. It has a reason and an optional expiry time. */
+/**
+ * A hold file excludes a machine from runs. It has a reason and an optional expiry time.
+ *
+ * A file that proxroll has written may have several periods, separated by empty lines, and each may begin later. Releases up to 0.7.0 read
+ * only the first `until:` line. The period that ends last therefore comes first, so that they hold too long rather than too briefly.
+ */
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { parseDateTime } from '../time/point-in-time.ts';
 import { getLocalOffsetMs } from '../time/time-zone.ts';
@@ -16,23 +21,86 @@ export interface HoldRequest {
   readonly reason: string;
   /** The user who sets the hold, if known. */
   readonly by?: string;
+  /** Without this time, the hold begins at once. */
+  readonly fromMs?: number;
   /** Without an expiry time, the hold lasts until it is removed. */
   readonly untilMs?: number;
 }
 
+export interface HoldPeriod {
+  readonly text: string;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** Only this much of a hold file is read. */
+export const maxHoldFileBytes = 1000;
+
 /** Returns the content that `proxroll hold` writes to the hold file. */
-export function formatHoldFile({ reason, by, untilMs }: HoldRequest): string {
+export function formatHoldFile({ reason, by, fromMs, untilMs }: HoldRequest): string {
   const words = [reason, ...(by === undefined ? [] : [`by ${by}`])].filter((word) => word !== '').join(', ');
-  return `${untilMs === undefined ? '' : `until: ${formatTimeWithOffset(untilMs)}\n`}reason: ${words.replaceAll('\n', ' ')}\n`;
+  const formatLine = (key: string, ms: number | undefined): string => (ms === undefined ? '' : `${key}: ${formatTimeWithOffset(ms)}\n`);
+  return `${formatLine('from', fromMs)}${formatLine('until', untilMs)}reason: ${words.replaceAll('\n', ' ')}\n`;
 }
 
 /** Returns true if `proxroll hold` wrote this content, in which case it is safe to overwrite. */
 export function isProxrollHoldFile(text: string): boolean {
-  return /^(until: \S+\n)?reason:[^\n]*$/.test(text.trim());
+  return splitPeriods(text).every((period) => /^(from: \S+\n)?(until: \S+\n)?reason:[^\n]*$/.test(period));
+}
+
+function splitPeriods(text: string): readonly string[] {
+  return text.trim().split('\n\n');
+}
+
+/** A file that was written by hand is one period, which has always begun. */
+export function parseHoldPeriods(text: string): readonly HoldPeriod[] {
+  const isOwn = isProxrollHoldFile(text);
+  return (isOwn ? splitPeriods(text) : [text]).map((period) => {
+    const start = isOwn ? parseDateTime(/^from: (.*)/.exec(period)?.[1] ?? '') : undefined;
+    const end = parseHoldExpiry(period);
+    return {
+      text: period,
+      fromMs: start !== undefined && 'ms' in start ? start.ms : -Infinity,
+      untilMs: typeof end === 'number' ? end : Infinity,
+    };
+  });
+}
+
+export function formatHoldPeriods(periods: readonly HoldPeriod[]): string {
+  return [...periods]
+    .sort((a, b) => Number(a.untilMs < b.untilMs) - Number(a.untilMs > b.untilMs))
+    .map(({ text }) => `${periods.length === 1 || /^until:/m.test(text) ? text : text.replace(/^reason:/m, 'until: released\nreason:')}\n`)
+    .join('\n');
+}
+
+/**
+ * Divides a file's periods into those that a change keeps and those that it removes. A new hold replaces the one in force or, if it begins
+ * later, the later ones that it overlaps. A release removes the hold in force or, if there is none, all later ones.
+ */
+export function divideHoldPeriods(
+  text: string | undefined,
+  change: Pick<HoldRequest, 'fromMs' | 'untilMs'> | 'release',
+  nowMs: number,
+): { readonly kept: readonly HoldPeriod[]; readonly removed: readonly HoldPeriod[] } {
+  const periods = text === undefined ? [] : parseHoldPeriods(text);
+  const isKept = ({ fromMs, untilMs }: HoldPeriod): boolean => {
+    if (change === 'release') return fromMs > nowMs && periods.some((period) => includesTime(period, nowMs));
+    if (change.fromMs === undefined) return fromMs > nowMs;
+    return fromMs <= nowMs ? untilMs > nowMs : untilMs <= change.fromMs || fromMs >= (change.untilMs ?? Infinity);
+  };
+  return { kept: periods.filter(isKept), removed: periods.filter((period) => !isKept(period)) };
+}
+
+function includesTime({ fromMs, untilMs }: HoldPeriod, atMs: number): boolean {
+  return fromMs <= atMs && atMs < untilMs;
 }
 
 /** Joins the lines of a hold file into one line, and leaves out a reason that is empty. */
 export function formatHoldSummary(text: string): string {
+  return parseHoldPeriods(text).map(formatPeriodSummary).reverse().join('; ');
+}
+
+function formatPeriodSummary({ text }: HoldPeriod): string {
   const lines = text.split('\n').map((line) => line.trim());
   const words = lines.filter((line) => line !== '' && line !== 'reason:').join(', ');
   return parseHoldExpiry(text) === 'strange' ? `${words} (not a valid date, so the hold does not expire)` : words;
@@ -47,30 +115,42 @@ function formatTimeWithOffset(ms: number): string {
 }
 
 /**
- * Returns true unless the hold file has a valid `until: TIME` line that lies in the past. Any other content counts as a hold, because
+ * Returns true unless valid `from:` and `until:` lines exclude this time. Any other content counts as a hold, because
  * administrators may write hold files by hand.
  */
 export function isHoldActive(text: string, nowMs: number): boolean {
-  const end = parseHoldExpiry(text);
-  return typeof end !== 'number' || end > nowMs;
+  return parseHoldPeriods(text).some((period) => includesTime(period, nowMs));
 }
 
-export function parseHoldExpiry(text: string): number | 'none' | 'strange' {
+function parseHoldExpiry(text: string): number | 'none' | 'strange' {
   const [, until] = /^until:(.*)$/im.exec(text) ?? [];
-  if (until === undefined) return 'none';
+  if (until === undefined || until === ' released') return 'none';
   const end = parseDateTime(until);
   return end === undefined || 'wrong' in end ? 'strange' : end.ms;
 }
 
-/** Returns the first hold file that has not expired. */
+/** Returns the first hold file that is in force. */
 export function findActiveHold<File extends { readonly text: string }>(files: readonly File[], nowMs: number): File | 'none' {
   return files.find(({ text }) => isHoldActive(text, nowMs)) ?? 'none';
+}
+
+/** Returns the first hold file that is in force, or else the first with a period that begins later. */
+export function findCurrentOrPlannedHold<File extends { readonly text: string }>(
+  files: readonly File[],
+  nowMs: number,
+): (File & { readonly isPlanned?: true }) | undefined {
+  const active = findActiveHold(files, nowMs);
+  if (active !== 'none') return active;
+  const planned = files.find(({ text }) => parseHoldPeriods(text).some(({ fromMs }) => fromMs > nowMs));
+  return planned && { ...planned, isPlanned: true };
 }
 
 /** A hold on the whole cluster, which comes from the file at `clusterHoldPath`. */
 export interface ClusterHold {
   readonly node?: undefined;
   readonly known: true;
+  /** True if it is not in force now, but begins later. */
+  readonly isPlanned?: true;
   readonly path: string;
   readonly text: string;
 }
@@ -81,16 +161,22 @@ export function isHeldAt(hold: ClusterHold | undefined, atMs: number): boolean {
 
 /** Returns the first time of a series that the hold allows, or infinity. */
 export function findFirstUnheldMs(hold: ClusterHold | undefined, firstMs: number, findNextMs: (afterMs: number) => number): number {
-  if (hold === undefined || !isHoldActive(hold.text, firstMs)) return firstMs;
-  const endMs = parseHoldExpiry(hold.text);
-  return typeof endMs === 'number' ? findNextMs(endMs - 1) : Infinity;
+  const period = hold && parseHoldPeriods(hold.text).find((one) => includesTime(one, firstMs));
+  if (period === undefined) return firstMs;
+  return Number.isFinite(period.untilMs)
+    ? findFirstUnheldMs(hold, Math.max(period.untilMs, findNextMs(period.untilMs - 1)), findNextMs)
+    : Infinity;
 }
 
 export type HoldStatus =
   | ClusterHold
-  | { readonly node: string; readonly known: true; readonly path: string; readonly text: string }
+  | { readonly node: string; readonly known: true; readonly path: string; readonly text: string; readonly isPlanned?: true }
   /** The node is missing if the list of nodes could not be read. */
   | { readonly node?: string; readonly known: false; readonly why: string };
+
+export function isPlannedHold(hold: HoldStatus): boolean {
+  return hold.known && hold.isPlanned === true;
+}
 
 export function formatReleaseHoldHint(node: string | undefined, path: string): string {
   if (node === undefined) return 'to allow scheduled runs again: proxroll unhold --cluster';
@@ -105,6 +191,7 @@ export function formatHoldStatus(hold: HoldStatus): string {
 export function describeHold(hold: HoldStatus): string {
   if (!hold.known) return `cannot check whether ${hold.node ?? 'any node'} is on hold: ${toSingleLine(hold.why)}`;
   const summary = toSingleLine(formatHoldSummary(hold.text));
+  if (isPlannedHold(hold)) return `${hold.node ?? 'the cluster'} will be on hold (${hold.path}: ${summary})`;
   const subject = hold.node ?? 'scheduled runs are suspended: the cluster';
   return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`})`;
 }

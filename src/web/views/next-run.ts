@@ -42,14 +42,19 @@ function createPlanButton(data: WebUiViewData): Button | undefined {
 
 function renderSchedule({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
   if (rootFacts === undefined) return markup`<p class="when soft">Loading&hellip;</p>`;
-  const { isClusterOnHold, schedules } = rootFacts;
+  const { isClusterOnHold, isNextRunOnHold, schedules } = rootFacts;
   const first = findNextSchedule(schedules);
   const { nextRunAtMs, requiresApproval, approved } = first ?? rootFacts;
   if (nextRunAtMs === undefined)
     return markup`<p class="when">Not scheduled</p><small>To turn the timer on, run <code>systemctl enable --now proxroll.timer</code></small>`;
   const when = formatScheduledStart(nextRunAtMs, nowMs);
   const approval = approved !== undefined ? renderBadge('good', 'approved') : renderBadge('warn', 'needs approval');
-  const badge = isClusterOnHold === true ? renderBadge('warn', 'on hold') : requiresApproval === true ? approval : emptyHtml;
+  const badge =
+    isClusterOnHold === true || isNextRunOnHold === true
+      ? renderBadge('warn', 'on hold')
+      : requiresApproval === true
+        ? approval
+        : emptyHtml;
   return markup`<p class="when">${when} <span class="soft">${formatAge(nextRunAtMs, nowMs)}${first === undefined ? '' : `, schedule ${first.name}`}</span> ${badge}</p>`;
 }
 

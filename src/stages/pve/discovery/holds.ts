@@ -3,10 +3,10 @@ import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { findActiveHold, type HoldStatus } from '../../../model/cluster/hold.ts';
+import { findCurrentOrPlannedHold, type HoldStatus } from '../../../model/cluster/hold.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Host } from '../../../ports/shell.ts';
-import { readClusterHold } from '../../../engine/safety/cluster-hold.ts';
+import { readClusterHoldFile } from '../../../engine/safety/cluster-hold.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import { startTimer } from '../../../engine/steps/background.ts';
@@ -14,11 +14,12 @@ import { startTimer } from '../../../engine/steps/background.ts';
 /** The timeout is short because `proxroll status` must not hang. */
 const holdTimeoutMs = 5000;
 
-/** Returns the cluster-wide hold, if any, and the nodes that are on hold or did not respond. */
+/** Returns the cluster-wide hold, if any, and the nodes that are on hold or did not respond. Holds that begin later are included. */
 export async function readCurrentHolds(local: HostShell, runtime: Pick<Runtime, 'ports' | 'config'>): Promise<readonly HoldStatus[]> {
   const hosts = await readOnlineMembers(local);
   const nodeHolds = hosts.known ? hosts.value.map((host) => readNodeHold(host, runtime)) : [Promise.resolve(hosts)];
-  const holds = await Promise.all([readClusterHold(local, runtime.ports.clock), ...nodeHolds]);
+  const clusterHold = readClusterHoldFile(local).then((file) => file && findCurrentOrPlannedHold([file], runtime.ports.clock.now()));
+  const holds = await Promise.all([clusterHold, ...nodeHolds]);
   return holds.flatMap((hold) => hold ?? []);
 }
 
@@ -37,8 +38,8 @@ async function readNodeHold(host: Host, { ports, config }: Pick<Runtime, 'ports'
   const answered = new AbortController();
   const query = runQuery({ shell: ports.shell, host }, holdFilesQuery(config.hold_paths)).then(
     (files): HoldStatus | undefined => {
-      const hold = findActiveHold(files, ports.clock.now());
-      return hold === 'none' ? undefined : { node: host.name, known: true, ...hold };
+      const hold = findCurrentOrPlannedHold(files, ports.clock.now());
+      return hold && { node: host.name, known: true, ...hold };
     },
     (error: unknown): HoldStatus => {
       if (!isTransientError(error)) throw error;

@@ -244,7 +244,7 @@ async function observeFacts(
     hold:
       target.host.name === config.manualNode
         ? knownValue('none')
-        : mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
+        : mapQueryResult(results.hold, (files) => findActiveHold(files, config.plannedStartMs ?? clock.now())),
     versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
     ...(installed.known ? { hasCephServerPackages: installed.value['ceph-base'] !== undefined } : {}),
     // The Proxmox VE version is taken from the pve-manager package, because asking dpkg is a second faster than running `pveversion`.
