@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TimerSite } from './timer-site.ts';
+import { aptFaults } from '../../sim/faults/apt.ts';
+import type { FaultContext } from '../../sim/faults/fault.ts';
 
 const single = 'schedule: first sunday 04:00\nwindows: sun 04:00-08:00\nreboot: never\n';
 const named = 'schedules: { monthly: { schedule: first sunday 04:00, windows: sun 04:00-08:00 } }\nreboot: never\n';
@@ -97,6 +99,7 @@ test('a hold ends the retries that meet it, and so does a run by hand', async ()
   }
   await held.type('hold --cluster --until 2026-04-13');
   await held.fire('04-12 04:00');
+  await manual.advanceTo('04-05 05:00');
   await manual.program.runs();
   assert.deepEqual([held.isPatched, held.wakeTime, manual.isPatched, manual.wakeTime], [false, undefined, true, undefined]);
 });
@@ -145,13 +148,11 @@ test('the approval covers what a postponed run has left of its plan', async () =
     guests: { 100: { kind: 'qemu', name: 'web', on: 'pve1' } },
   });
   await site.type('approve --yes');
-  let repair: (() => void) | undefined;
   site.program.onRunEvent = (event) => {
-    if (event.type === 'node.done') repair ??= block(site, event.node === 'pve2' ? 'pve3' : 'pve2');
+    if (event.type === 'node.done' && event.node === 'pve2') aptFaults.locked('pve3', 86_400_000, 'nano').inject({ world: site.program.world } as FaultContext);
   };
   await site.fire('04-05 04:00');
   assert.deepEqual([site.isPatched, site.nextAttempt, site.wakeTime], [false, inOneWeek, '04-12 04:00'], site.program.log.slice(-1500));
-  repair?.();
   assert.deepEqual([await site.fire('04-12 04:00'), site.isPatched, site.wakeTime], [0, true, undefined], site.program.log.slice(-1500));
   assert.equal(site.messages.at(-1)?.severity, 'info');
 });

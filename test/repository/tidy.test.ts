@@ -143,6 +143,7 @@ test('recognises a computation with the wall clock', () => {
 /** These files relate the wall clock to dates that do not come from the run's journal. */
 const calendarFiles: readonly string[] = [
   'src/engine/schedules/failed-starts.ts',
+  'src/engine/schedules/update-queue.ts',
   'src/engine/alertmanager/connection.ts',
   'src/engine/lifecycle/begin-run.ts',
   'src/engine/safety/backup-job-gate.ts',

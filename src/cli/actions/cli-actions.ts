@@ -164,10 +164,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       aheadMs,
       onRefresh,
     }) => {
-      const scheduled = forSchedule(schedule);
+      const scheduled = await forNewRun(schedule, trigger.kind);
       const config = aheadMs === undefined ? scheduled.config : { ...scheduled.config, plannedStartMs: clock.now() + aheadMs };
       const planning = await withKernelPolicy(
-        withoutMaintenanceWindows(await forNewRun(schedule, trigger.kind)),
+        withoutMaintenanceWindows({ ...scheduled, config }),
         trigger,
         undefined,
         aheadMs,
