@@ -149,7 +149,8 @@ test('the approval covers what a postponed run has left of its plan', async () =
   });
   await site.type('approve --yes');
   site.program.onRunEvent = (event) => {
-    if (event.type === 'node.done' && event.node === 'pve2') aptFaults.locked('pve3', 86_400_000, 'nano').inject({ world: site.program.world } as FaultContext);
+    if (event.type === 'node.done' && event.node === 'pve2')
+      aptFaults.locked('pve3', 86_400_000, 'nano').inject({ world: site.program.world } as FaultContext);
   };
   await site.fire('04-05 04:00');
   assert.deepEqual([site.isPatched, site.nextAttempt, site.wakeTime], [false, inOneWeek, '04-12 04:00'], site.program.log.slice(-1500));

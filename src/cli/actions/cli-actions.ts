@@ -166,12 +166,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     }) => {
       const scheduled = await forNewRun(schedule, trigger.kind);
       const config = aheadMs === undefined ? scheduled.config : { ...scheduled.config, plannedStartMs: clock.now() + aheadMs };
-      const planning = await withKernelPolicy(
-        withoutMaintenanceWindows({ ...scheduled, config }),
-        trigger,
-        undefined,
-        aheadMs,
-      );
+      const planning = await withKernelPolicy(withoutMaintenanceWindows({ ...scheduled, config }), trigger, undefined, aheadMs);
       const approved = asApproved ? await withApprovedVersions(planning, trigger) : planning;
       const buildPlan = (limited: Runtime) => discoverClusterAndBuildPlan(limited, { nodes, targets }, onRefresh);
       const checked = await (skipsBlockedWork ? planWithTimerLimits(approved, buildPlan) : buildPlan(approved));
