@@ -31,6 +31,7 @@ export const decisionsGroup: AreaGroup = {
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],
     'engine/safety/read-workloads': ['test/stages/os-patching/verification/autostart.test.ts'],
     'engine/planning/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
+    'engine/planning/node-repositories': ['test/stages/lasting-failures/node-obstacles.test.ts'],
     'gates/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
     'engine/planning/ended-workloads': ['test/engine/safety/ended-workloads.test.ts'],
     'gates/machine-health/steadiness': ['test/stages/os-patching/verification/verdict.test.ts'],

@@ -37,9 +37,11 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/canary.ts',
     'src/stages/pve/rollout/backup-jobs.ts',
     'src/engine/machines/locked-guests.ts',
+    'src/model/records/named-guests.ts',
     'src/stages/pve/steps/lrm-deadlock.ts',
   ],
   extraTests: {
+    'model/records/named-guests': ['test/stages/lasting-failures/outdated-names.test.ts'],
     'engine/machines/locked-guests': ['test/engine/safety/long-backups.test.ts'],
     'stages/pve/rollout/backup-jobs': ['test/engine/safety/backup-job-gate.test.ts'],
     'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],

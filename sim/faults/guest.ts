@@ -182,7 +182,7 @@ export const guestFaultSyntax = [
   ),
 ];
 
-function setHaState(world: World, vmid: number, state: 'error' | 'started'): void {
+export function setHaState(world: World, vmid: number, state: 'error' | 'started'): void {
   const service = world.ha.services.find(world.guest(vmid).sid);
   if (service === undefined) throw new Error(`guest ${vmid} is not in the HA manager's hands`);
   service.state = state;

@@ -73,7 +73,8 @@ export function createRunContext(
 ): RunContext {
   const { clock } = runtime.ports;
   const { timekeeper } = journal;
-  const withPlannedChoices = (cluster: ClusterState): ClusterState => withShutdownFallbacks(cluster, runtime.config, journal.state.plan);
+  const withPlannedChoices = (cluster: ClusterState): ClusterState =>
+    withShutdownFallbacks(withEarlierHaErrors(cluster, journal.state), runtime.config, journal.state.plan);
   let current = withPlannedChoices(initialState);
   // The initial state may already be old, because taking the lock can take a while.
   let discoveredAtMs = clock.elapsed() - measureAge(timekeeper.readTimeline(), initialState.takenAtMs).ms;
@@ -117,6 +118,12 @@ export function createRunContext(
       prefetched = { beganMs: clock.elapsed(), discovery };
     },
   };
+}
+
+/** The run was admitted with these errors, so they are not its damage. */
+function withEarlierHaErrors(cluster: ClusterState, { findings }: RunState): ClusterState {
+  const known = findings.filter(({ check, severity, guests }) => check === 'ha' && severity === 'warning' && guests !== undefined);
+  return known.length === 0 ? cluster : { ...cluster, earlierHaErrors: known.map(({ subject }) => subject) };
 }
 
 /**

@@ -38,7 +38,7 @@ import {
 import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { findSkipByAllSchedules } from '../stages/os-patching/unmarked-updates.ts';
 import { findRestartBlocker } from '../stages/os-patching/plan-machine.ts';
-import { isProxmoxVeRepository } from '../stages/pve/checks/nodes/repositories.ts';
+import { isProxmoxVeRepository } from '../model/cluster/repository-origin.ts';
 import { findPresentCeph } from '../stages/pve/discovery/node-selectors.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../engine/cves/unused-fixes.ts';
@@ -87,7 +87,7 @@ export async function inspectTarget(target: InventoryTarget, context: Inspection
 
 async function inspectNode(
   { row: listed, host, node }: Extract<InventoryTarget, { kind: 'node' }>,
-  { cluster, runtime, fetchLists, fetchChangelogs, previous }: InspectionContext,
+  { cluster, runtime, fetchLists, fetchChangelogs, previous, history }: InspectionContext,
 ): Promise<InventoryRow> {
   if (!node.host.answered) return { ...listed, readError: `it does not answer: ${node.host.why}` };
   const { facts } = node.host;
@@ -96,7 +96,11 @@ async function inspectNode(
     mapQueryResult(facts.pveVersion, (version) => buildProxmoxRelease('Proxmox VE', version, runtime.ports.clock.now())),
     undefined,
   );
-  const row = { ...(fetchLists ? await refreshLists(listed, hostShell, aptUpdateArgv(), runtime) : listed), ...omitUndefined({ release }) };
+  const known = { records: history.records, cluster };
+  const row = {
+    ...(fetchLists ? await refreshLists(listed, hostShell, aptUpdateArgv(), runtime, known) : listed),
+    ...omitUndefined({ release }),
+  };
   // `node` lists only the updates that the configuration selects. The full list comes from the cache that cluster discovery has filled.
   const [state, { updatedAtMs }] = await Promise.all([
     readPackageState(hostShell),
@@ -297,7 +301,7 @@ async function refreshLists(
   hostShell: HostShell,
   argv: Argv,
   { ports }: Runtime,
-  known?: KnownMachines,
+  known: KnownMachines,
 ): Promise<InventoryRow> {
   const result = await refreshHostLists(hostShell, argv, ports, known);
   if (result.known && result.value?.passes === true) return row;

@@ -106,6 +106,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   ...same('findBrokenRepositories stripCredentials', (text) => [text]),
   parseOfferedVersion: (text) => [`vim | 1 | ${text}`],
   brokenRepositoryVersionsQuery: () => [['vim'], []],
+  packageRepositoriesQuery: () => [['vim']],
   offeredVersionsQuery: () => ['vim'],
   apkPartialUpgradeSimulationQuery: () => [['vim']],
   parseUnitFacts: (text) => [text, source],

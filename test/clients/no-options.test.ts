@@ -68,7 +68,7 @@ import { offeredVersionsQuery } from '../../src/clients/apt/offered-versions.ts'
 import { downgradeTrialQuery } from '../../src/stages/pve/clients/downgrade.ts';
 import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machines.ts';
 import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts';
-import { brokenRepositoryVersionsQuery } from '../../src/clients/apt/broken-repositories.ts';
+import { brokenRepositoryVersionsQuery, packageRepositoriesQuery } from '../../src/clients/apt/broken-repositories.ts';
 import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
 import { zfsSnapshotsQuery, zfsUsedReservationQuery } from '../../src/stages/os-patching/clients/zfs.ts';
 import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
@@ -96,6 +96,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
     (word) => aptSimulation.pinnedUpgradeSimulationQuery('upgrade', [{ package: 'vim', version: word, cause: 'rejected', reason: '' }]),
   ],
   brokenRepositoryVersionsQuery: [(name) => brokenRepositoryVersionsQuery([name], [])],
+  packageRepositoriesQuery: [(name) => packageRepositoriesQuery([name])],
   offeredVersionsQuery: [offeredVersionsQuery],
   apkPartialUpgradeSimulationQuery: [(word) => apkPartialUpgradeSimulationQuery([word])],
   apkUpgradeArgv: [(word) => apkUpgradeArgv([word])],

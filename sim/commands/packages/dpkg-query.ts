@@ -36,7 +36,11 @@ function runSearch(process: SimProcess): number {
   const missing = process.argv.slice(2).filter((pattern) => {
     const [, file = ''] = /^(?:\*\/systemd\/system|\/usr\/bin)\/(.+)$/.exec(pattern) ?? [];
     const [, library] = /^\*\/(.+)\.so\*$/.exec(pattern) ?? [];
-    const owner = library ?? file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
+    const namePattern = ownerPatternsByPath.get(pattern);
+    const owner =
+      [...installed.keys()].find((name) => namePattern?.test(name)) ??
+      library ??
+      file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
     const found = pattern.startsWith('/boot/vmlinu')
       ? kernels.map((name) => `${name}: /boot/vmlinuz-${name.replace(/^(linux-image|(proxmox|pve)-kernel)-/, '')}`)
       : installed.has(owner)
@@ -67,3 +71,8 @@ function parseFormat(format: string): readonly FormatPart[] {
     .split(/(\$\{[^}]*\})/)
     .map((part) => fields[part] ?? part);
 }
+
+const ownerPatternsByPath: ReadonlyMap<string, RegExp> = new Map([
+  ['/usr/src/*/dkms.conf', /-dkms$/],
+  ['/usr/share/perl5/PVE/Storage/Custom', /^linstor-proxmox$/],
+]);

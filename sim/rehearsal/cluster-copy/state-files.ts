@@ -8,6 +8,7 @@ import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import type { NodeSpec, WorldSpec } from '../../world/spec.ts';
+import { machineRecordsPath } from '../../../src/engine/records/record-store.ts';
 
 type StateFile = readonly [path: string, content: object];
 type KernelWaitSettings = Pick<Config, 'new_kernel_series_days'>;
@@ -19,7 +20,7 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
   const { updateTrials } = cluster;
   const trials: readonly StateFile[] =
     updateTrials === undefined ? [] : [[updateTrialsPath, updateTrials.known ? copyTrials(updateTrials.value, cluster) : {}]];
-  const files = [...trials, ...buildFirstSeenFiles(cluster, config), ...buildTrackedFixFiles(cluster)];
+  const files = [...trials, ...buildFirstSeenFiles(cluster, config), ...buildTrackedFixFiles(cluster), ...buildNamedGuestFiles(cluster)];
   // These records refer to the boot in which a kernel was tried.
   const getBoots = (name: string) =>
     trials.length === 0 ? {} : { ...getBoot(findHostFacts(cluster, name)), ...getCrashedBoots(cluster, name) };
@@ -32,6 +33,14 @@ export function addStoredStateToWorld(world: WorldSpec, cluster: ClusterState, c
     ...buildRejectionSpecs(cluster),
     ...(files.length === 0 ? {} : { stateFiles: Object.fromEntries(files.map(([path, content]) => [path, JSON.stringify(content)])) }),
   };
+}
+
+/** The copies have other MAC addresses, so only their names identify them. A deleted guest gets a VMID that none of them has. */
+function buildNamedGuestFiles({ namedGuests = [] }: ClusterState): readonly StateFile[] {
+  const outdated = namedGuests
+    .filter(({ selector, guest, isGone }) => isGone === true || ![guest.name, `${guest.vmid}`].includes(selector))
+    .map(({ selector, guest: { kind, vmid, name }, isGone }) => ({ selector, guest: { kind, vmid: isGone === true ? 0 : vmid, name } }));
+  return outdated.length === 0 ? [] : [[machineRecordsPath, { version: 2, namedGuests: outdated, machines: [] }]];
 }
 
 function listUnusedFixes(cluster: ClusterState, node: string): readonly string[] {

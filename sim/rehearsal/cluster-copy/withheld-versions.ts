@@ -8,8 +8,11 @@ export function rejectWithheldVersions({ cluster, plan }: DiscoveryWithPlan): Cl
   const { rejections = knownValue([]), takenAtMs: atMs } = cluster;
   if (!rejections.known) return cluster;
   const manual = rejections.value.filter(({ automatic }) => automatic !== true);
-  const planned = (plan.machines ?? []).flatMap(({ node, steps, set }): readonly Rejection[] => {
-    const machine = String(steps[0]?.guest?.vmid ?? node);
+  const turns = [
+    ...plan.nodePlans.flatMap(({ node, set }) => (set.brokenRepositories === undefined ? [] : { machine: node, set })),
+    ...(plan.machines ?? []).map(({ node, steps, set }) => ({ machine: String(steps[0]?.guest?.vmid ?? node), set })),
+  ];
+  const planned = turns.flatMap(({ machine, set }): readonly Rejection[] => {
     const pins = set?.pins?.filter(({ cause }) => ['rejected', 'failed-elsewhere', 'broken-repository'].includes(cause)) ?? [];
     const command = set?.withheldCommand;
     return [

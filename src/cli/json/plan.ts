@@ -255,7 +255,7 @@ const targetMachine = object<TargetMachine>({
 });
 
 const unusableTarget = object<UnusableTarget>({
-  isEmptyGroup: [flag, 'True for a tag or pool that merely has no guest, which is no fault.'],
+  isEmptyGroup: [flag, 'True for a tag or pool that merely has no guest, and for a deleted guest. Neither is a fault.'],
   target: [text, 'The target as it is configured.'],
   why: [text, 'Why it cannot be used.', { as: 'reason' }],
 });

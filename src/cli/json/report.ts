@@ -184,6 +184,7 @@ const hookGuest = object<NonNullable<Exclude<HookSubject, { kind: 'run' }>['gues
   tags: [texts, 'Its tags.'],
   pool: [optional(text), 'Its pool.'],
   configuredName: [optional(text), "The name in the guest's configuration, if its node had not reported one."],
+  formerNames: [optional(texts), "Its earlier names that proxroll's configuration still uses."],
   unknownGroups: [optional(list(oneOf('tag', 'pool'))), 'What could not be read.'],
 });
 

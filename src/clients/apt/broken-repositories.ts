@@ -63,7 +63,19 @@ export function brokenRepositoryVersionsQuery(
   });
 }
 
+/** Lists the repositories that offer any version of these packages. */
+export function packageRepositoriesQuery(
+  packages: readonly string[],
+): Query<readonly { readonly name: string; readonly repository: string }[]> {
+  const command = readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-cache', 'madison', ...packages.map(assertNotCliOption));
+  return textQuery(command, (text, source) =>
+    nonEmptyLines(text)
+      .flatMap((line) => parseOfferedVersion(line, source) ?? [])
+      .map(({ name, origin }) => ({ name, repository: formatRepository(...origin.split(' ', 2)) })),
+  );
+}
+
 /** @param suite - It may be followed by a slash and a component. */
-function formatRepository(uri: string = '', suite: string = ''): string {
+export function formatRepository(uri: string = '', suite: string = ''): string {
   return toSingleLine(redactLikelySecrets(`${stripCredentials(uri).replace(/\/$/, '')} ${suite.replace(/\/.*/, '')}`.trim()), 200);
 }

@@ -12,8 +12,9 @@ import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { recordBrokenRepositories } from '../records/repository-problem.ts';
 import { readMachineRecords } from '../records/record-store.ts';
 import { findBrokenRepositories, type BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
-import type { QueryResult } from '../../model/query-result.ts';
+import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
+import { canNodeDoWithout } from './node-repositories.ts';
 
 export interface ListRefreshResult {
   /** A finding for each machine whose lists could not be refreshed. */
@@ -46,17 +47,12 @@ export async function refreshPackageLists(
     ...others.flatMap(getStageResultsOrEmpty).map((target) => ({ target, machine: target.step.node, severity: 'warning' as const })),
   ].filter(({ machine }) => !recent.some((refresh) => refresh.machine === machine));
   if (targets.length > 0) onBegin(targets.length);
-  const records = others.length === 0 ? [] : await readMachineRecords(runtime.ports.store, cluster);
+  const records = await readMachineRecords(runtime.ports.store, cluster);
   const atMs = runtime.ports.clock.now();
   const results = await Promise.all(
     targets.map(async ({ target, machine, severity }) => {
       const hostShell = { shell: runtime.ports.shell, host: target.on };
-      const result = await refreshHostLists(
-        hostShell,
-        target.refresh,
-        runtime.ports,
-        severity === 'blocker' ? undefined : { records, cluster },
-      );
+      const result = await refreshHostLists(hostShell, target.refresh, runtime.ports, { records, cluster });
       return { machine, failures: describeRefreshFailure(target, severity, result) };
     }),
   );
@@ -72,12 +68,12 @@ function describeRefreshFailure(
   severity: Finding['severity'],
   result: QueryResult<RefreshFailure | undefined>,
 ): readonly Finding[] {
-  const failure = result.known ? result.value : { evidence: result.why, passes: true };
+  const failure = result.known ? result.value : { evidence: result.why, passes: true, isTolerated: false };
   if (failure === undefined) return [];
   return [
     {
       check: 'packages',
-      severity: failure.passes ? 'warning' : severity,
+      severity: failure.passes || failure.isTolerated === true ? 'warning' : severity,
       subject: on.name,
       headline: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
       evidence: failure.evidence,
@@ -96,26 +92,29 @@ interface RefreshFailure {
   /** True if another process holds the lock. */
   readonly passes: boolean;
   readonly broken: BrokenRepositories | undefined;
+  /** True if the machine can be patched without its broken repositories. */
+  readonly isTolerated?: boolean;
 }
 
 /**
  * Refreshes a host's package lists outside a run. The result describes the failure, and is `undefined` on success.
- *
- * @param known - It is given for a guest or another machine, whose record keeps its broken repositories.
+ * The host's record keeps the broken repositories that it can do without.
  */
 export async function refreshHostLists(
   hostShell: HostShell,
   argv: Argv,
   ports: Runtime['ports'],
-  known?: KnownMachines,
+  known: KnownMachines,
 ): Promise<QueryResult<RefreshFailure | undefined>> {
   const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
-  if (known === undefined || !result.known) return result;
+  if (!result.known) return result;
   const { name } = hostShell.host;
   const failure = result.value?.broken && { ...result.value.broken, cause: result.value.evidence };
-  if (result.value === undefined || failure !== undefined)
+  const isNode = known.cluster.nodes.some((node) => node.name === name);
+  const isTolerated = failure !== undefined && (!isNode || (await canNodeDoWithout(failure, hostShell, known.cluster)));
+  if (result.value === undefined || isTolerated)
     await recordBrokenRepositories(name, findMachineRecord(known.records, name), failure, ports, known.cluster);
-  return result;
+  return knownValue(result.value && { ...result.value, isTolerated });
 }
 
 function packageListRefreshQuery(argv: Argv): Query<RefreshFailure | undefined> {

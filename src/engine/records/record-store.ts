@@ -19,27 +19,39 @@ import { listOpenProblems, type MachineProblem } from '../../model/records/open-
 import { readMetricsHistory } from '../journal/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
 import { oldRecordSchema } from './migrate-record.ts';
+import { namedGuestSchema } from '../../model/records/named-guests.ts';
 
 /** The web UI may read this folder. */
-const path = 'inventory/machines.json';
+export const machineRecordsPath = 'inventory/machines.json';
 const fileSchema = z.object({
   /** Release 0.7.0 stored no version. */
   version: z.literal(2).optional(),
   lastRunCounter: z.number().optional(),
+  namedGuests: z.array(namedGuestSchema).readonly().optional(),
   machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()])).readonly(),
 });
 type RecordFile = z.infer<typeof fileSchema>;
-type GuestList = Pick<ClusterState, 'guests'>;
+type GuestList = Pick<ClusterState, 'guests' | 'namedGuests'>;
+
+const summarySchema = fileSchema
+  .pick({ namedGuests: true })
+  .extend({ machines: z.array(machineRecordSchema.pick({ title: true, guest: true, brokenRepositories: true })) });
+export type RecordSummary = z.infer<typeof summarySchema>;
+
+/** Reads the facts that each discovery of the cluster needs. No journal holds them, so none is read. */
+export async function readRecordSummary(store: StateStore): Promise<RecordSummary> {
+  return (await readJsonFile(store, machineRecordsPath, summarySchema)) ?? { machines: [] };
+}
 
 /** @param cluster - Without it, the records describe the guests as the last run or refresh saw them. */
 export async function readMachineRecords(store: StateStore, cluster?: GuestList): Promise<readonly MachineRecord[]> {
-  const { machines } = await addEndedRuns(store, await readJsonFile(store, path, fileSchema));
+  const { machines } = await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema));
   return cluster === undefined ? machines : matchRecordsToCluster(machines, cluster);
 }
 
 /** Unlike the records that a run works with, this includes the ended turns of the run that is in progress. */
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
-  return listOpenProblems((await addEndedRuns(store, await readJsonFile(store, path, fileSchema), true)).machines);
+  return listOpenProblems((await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true)).machines);
 }
 
 declare module '../per-run-state.ts' {
@@ -70,12 +82,14 @@ export async function updateMachineRecords(
   const { store } = ports;
   let isStored = false;
   const save = async (): Promise<void> => {
-    const stored = await readJsonFile(store, path, fileSchema);
+    const stored = await readJsonFile(store, machineRecordsPath, fileSchema);
     const { lastRunCounter, machines } = await addEndedRuns(store, stored);
     const updated = update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster));
-    const text = JSON.stringify({ version: 2, lastRunCounter, machines: updated });
+    const namedGuests = cluster?.guests.known === true ? (cluster.namedGuests ?? []) : stored?.namedGuests;
+    const text = JSON.stringify({ version: 2, lastRunCounter, namedGuests, machines: updated });
     // Until a run has ended, the file holds nothing that the next process could not read again.
-    if (text !== JSON.stringify(stored)) await store.write(path, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
+    if (text !== JSON.stringify(stored))
+      await store.write(machineRecordsPath, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
     isStored = true;
   };
   await ignoreDiskFullError(withStoreLock(ports, 'machines', save, () => undefined));

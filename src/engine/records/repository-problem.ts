@@ -1,4 +1,4 @@
-/** Keeps the broken repositories of a guest or another machine in its record, whoever has refreshed its package lists. */
+/** Keeps the broken repositories of a machine in its record, whoever has refreshed its package lists. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatShortList } from '../../model/text/format.ts';

@@ -22,7 +22,7 @@ export function applyTargets(
   runtime: Runtime,
   words: readonly string[],
   nodes: readonly string[],
-  cluster: Pick<ClusterState, 'nodes' | 'guests'>,
+  cluster: Pick<ClusterState, 'nodes' | 'guests' | 'namedGuests'>,
 ): TargetedRuntime | TargetProblem {
   const { config, stages, onlyStages, renew } = runtime;
   const resolve = config.runSchedule === undefined ? resolveTargets : resolveScheduleTargets;
@@ -30,6 +30,7 @@ export function applyTargets(
     config,
     nodes: cluster.nodes.map(({ name }) => name),
     guests: cluster.guests,
+    namedGuests: cluster.namedGuests,
     stages: listStageNames(stages).map(formatStageName),
   });
   if ('headline' in targets)

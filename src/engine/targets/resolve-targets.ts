@@ -17,6 +17,7 @@ import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import { formatList } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { namesDeletedGuest, type NamedGuest } from '../../model/records/named-guests.ts';
 
 type TargetGuest = PatchCandidate & { readonly node?: string };
 
@@ -25,6 +26,7 @@ export interface TargetCandidates {
   readonly config: Pick<Config, 'guests' | 'machines'>;
   readonly nodes: readonly string[];
   readonly guests: QueryResult<readonly TargetGuest[]>;
+  readonly namedGuests?: readonly NamedGuest[] | undefined;
   /** The names of the stages, which users may mistake for targets. */
   readonly stages: readonly string[];
 }
@@ -58,15 +60,17 @@ export function resolveTargets(words: readonly string[], candidates: TargetCandi
   };
 }
 
-/** A schedule outlives its machines, so a target that cannot be used only drops out. If none is left, the first problem is returned. */
+/** A schedule outlives its machines, so a target that cannot be used only drops out. If none is left, that is a problem, unless all were deleted. */
 export function resolveScheduleTargets(words: readonly string[], candidates: TargetCandidates): RunTargets | TargetProblem {
+  const isDeleted = (target: string): boolean => namesDeletedGuest(parseGuestSelector(target), candidates.namedGuests);
   const dropped = words.flatMap((target): readonly UnusableTarget[] => {
     const resolved = resolveTargets([target], candidates);
     return 'headline' in resolved
-      ? [{ target, why: resolved.headline, ...(isEmptyGroup(target, candidates) ? { isEmptyGroup: true } : {}) }]
+      ? [{ target, why: resolved.headline, ...(isEmptyGroup(target, candidates) || isDeleted(target) ? { isEmptyGroup: true } : {}) }]
       : [];
   });
   const usable = words.filter((word) => !dropped.some(({ target }) => target === word));
+  if (usable.length === 0 && words.length > 0 && words.every(isDeleted)) return { ...noTargets, requested: words, unusable: dropped };
   const targets = resolveTargets(usable.length === 0 ? words : usable, candidates);
   // A type cannot be mistyped or renamed, so an empty one is not worth a mention.
   const unusable = dropped.filter((one) => one.isEmptyGroup !== true || parseGuestSelector(one.target)?.kind !== 'type');
@@ -156,7 +160,10 @@ function listGuests({ guests }: TargetCandidates): readonly TargetGuest[] {
 }
 
 function listMatchingGuests(selector: GuestSelector, candidates: TargetCandidates): readonly PatchCandidate[] {
-  return listGuests(candidates).filter((guest) => matchGuestSelector(selector, guest) === 'match');
+  const matching = listGuests(candidates).filter((guest) => matchGuestSelector(selector, guest) === 'match');
+  // A former name does not make the present name of another guest ambiguous.
+  const present = matching.filter(({ formerNames = [] }) => selector.kind !== 'name' || !formerNames.includes(selector.name));
+  return present.length > 0 ? present : matching;
 }
 
 /** Returns `undefined` if the configuration does not select the guest. For any other obstacle, the guest's stage gives the reason. */

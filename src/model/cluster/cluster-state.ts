@@ -17,6 +17,7 @@ import type { BootFindings } from './boot-history.ts';
 import type { UpdateTrials } from './update-trials.ts';
 import type { KernelDecisions, LeadNodeTrial } from './kernel-waits.ts';
 import type { PackageSet } from '../packages/package-set.ts';
+import type { NamedGuest } from '../records/named-guests.ts';
 
 export interface ClusterState {
   readonly takenAtMs: number;
@@ -27,6 +28,8 @@ export interface ClusterState {
   readonly nodes: readonly NodeFacts[];
   /** The guests are sorted by VMID. */
   readonly guests: QueryResult<readonly GuestFacts[]>;
+  /** The guests that the configuration names, including deleted ones. It is missing if there are none. */
+  readonly namedGuests?: readonly NamedGuest[];
   /** For each guest that the policy `migrate-or-shutdown` shuts down, why it cannot move. The keys are VMIDs. */
   readonly shutdownFallbacks?: Readonly<Record<number, string>>;
   readonly storages: QueryResult<readonly StorageFacts[]>;
@@ -36,6 +39,8 @@ export interface ClusterState {
    */
   readonly backupListings?: readonly BackupListing[];
   readonly ha: QueryResult<HaFacts>;
+  /** The HA services that were already in the state `error` when the current run began. */
+  readonly earlierHaErrors?: readonly string[];
   readonly tasks: QueryResult<readonly TaskFacts[]>;
   readonly ceph: QueryResult<CephFacts>;
   /** The cluster's resource mappings. This field is undefined if there were no mappings to read. */

@@ -77,7 +77,7 @@ export function isLiveMigration(method: EvacuationMethod, guest: GuestFacts): bo
 }
 
 export function isHaManagedGuest(guest: GuestFacts, cluster: ClusterState): boolean {
-  return guest.ha !== undefined && cluster.ha.known && cluster.ha.value.kind === 'used';
+  return guest.ha !== undefined && (!cluster.ha.known || cluster.ha.value.kind === 'used');
 }
 
 /** Returns true if the guest has to be migrated or stopped before its node reboots. */

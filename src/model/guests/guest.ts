@@ -36,6 +36,8 @@ export interface GuestFacts {
   readonly pool?: string;
   /** The name in the guest's config. It is set only while `name` is empty, because the guest's node has not reported it. */
   readonly configuredName?: string;
+  /** The guest's earlier names that proxroll's configuration still uses. */
+  readonly formerNames?: readonly string[];
   /** What could not be read, because the cluster's resource list lacks the guest. */
   readonly unknownGroups?: readonly ('tag' | 'pool')[];
   readonly replicas?: QueryResult<readonly ReplicaFacts[]>;
@@ -64,6 +66,9 @@ export type GuestStatus =
   | { readonly kind: 'paused' }
   | { readonly kind: 'stopped' }
   | { readonly kind: 'odd'; readonly word: string };
+
+/** The `crmState` of an HA guest while only HA's configuration can be read. */
+export const unreadableHaState = 'unreadable';
 
 export interface GuestHaState {
   /** The state that the administrator requested, such as `started`, `stopped` or `ignored`. */

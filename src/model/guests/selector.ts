@@ -17,6 +17,7 @@ export interface SelectableGuest {
   /** The name is empty while the guest's node has not reported it. */
   readonly name: string;
   readonly configuredName?: string;
+  readonly formerNames?: readonly string[];
   readonly tags: readonly string[];
   readonly pool?: string;
   readonly unknownGroups?: readonly ('tag' | 'pool')[];
@@ -94,11 +95,12 @@ interface SelectorGroup {
 
 /** Lists every selector that is known to match the guest, with the most specific kind first. */
 export function listMatchingSelectors(guest: SelectableGuest): readonly SelectorGroup[] {
-  const { vmid, tags, pool } = guest;
+  const { vmid, tags, pool, formerNames = [] } = guest;
   const name = findGuestName(guest);
   return [
     { kind: 'vmid', selectors: [{ kind: 'vmid', vmid }] },
     { kind: 'name', selectors: name === undefined ? [] : [{ kind: 'name', name }] },
+    ...formerNames.map((former): SelectorGroup => ({ kind: 'name', selectors: [{ kind: 'name', name: former }] })),
     { kind: 'tag', selectors: tags.map((tag) => ({ kind: 'tag', tag })) },
     { kind: 'pool', selectors: pool === undefined ? [] : [{ kind: 'pool', pool }] },
     { kind: 'type', selectors: [{ kind: 'type', type: guest.kind }] },
@@ -137,6 +139,15 @@ export function matchGuestSelector(selector: GuestSelector, guest: SelectableGue
 }
 
 /** Copies only what selectors ask about, for storing it. */
-export function toSelectableGuest({ vmid, kind, name, configuredName, tags, pool, unknownGroups }: SelectableGuest): SelectableGuest {
-  return { vmid, kind, name, tags, ...omitUndefined({ configuredName, pool, unknownGroups }) };
+export function toSelectableGuest({
+  vmid,
+  kind,
+  name,
+  configuredName,
+  formerNames,
+  tags,
+  pool,
+  unknownGroups,
+}: SelectableGuest): SelectableGuest {
+  return { vmid, kind, name, tags, ...omitUndefined({ configuredName, formerNames, pool, unknownGroups }) };
 }

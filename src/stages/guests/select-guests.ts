@@ -9,15 +9,19 @@ import {
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import { matchGuestSelector, parseGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { Config } from '../../config/schema.ts';
-import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatClearHaErrorHint, formatGuestTitle, getHaServiceId, unreadableHaState, type GuestFacts } from '../../model/guests/guest.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
 import { guestToMachine, type MachinePatchSelection } from '../os-patching/machine.ts';
+import { namesDeletedGuest } from '../../model/records/named-guests.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
-export function selectGuestsToPatch(config: SelectionConfig, cluster: Pick<ClusterState, 'guests' | 'nodes'>): MachinePatchSelection {
+export function selectGuestsToPatch(
+  config: SelectionConfig,
+  cluster: Pick<ClusterState, 'guests' | 'nodes' | 'namedGuests'>,
+): MachinePatchSelection {
   const selectors = listSelectingKeys(config).flatMap((key) => parseGuestSelector(key) ?? []);
   if (!cluster.guests.known) {
     const everyGuest = selectors.filter(({ kind }) => kind === 'all');
@@ -39,6 +43,8 @@ export function selectGuestsToPatch(config: SelectionConfig, cluster: Pick<Clust
     else skipped.push({ subject: formatGuestTitle(guest), ...reason });
   }
   for (const selector of selectors) {
+    // The preflight checks warn about it.
+    if (namesDeletedGuest(selector, cluster.namedGuests)) continue;
     const why = explainMissingGuest(selector, all);
     if (why !== undefined) skipped.push({ subject: describeSelectedGuests(selector, config), why, remedy: 'correct guests.patch' });
   }
@@ -108,7 +114,16 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: s
     };
   if (objection !== undefined) return objection;
   if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}`, isExpected: true };
-  return getNotRunningSkipReason(guest);
+  return getHaSkipReason(guest) ?? getNotRunningSkipReason(guest);
+}
+
+/** A restart or rollback of an HA guest needs the HA manager's cooperation. */
+function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
+  if (guest.ha?.crmState === unreadableHaState)
+    return { why: 'HA manages it, and the state of the HA manager cannot be read', remedy: fixAndCheck };
+  if (guest.ha?.crmState !== 'error') return undefined;
+  const remedy = `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(getHaServiceId(guest))}`;
+  return { why: 'its HA state is error', remedy };
 }
 
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */

@@ -6,9 +6,7 @@
  * - A version that has broken several machines waits until their damage or their rejections end (`gates/failure-limit.ts`).
  * - What only a broken repository offers waits until a refresh succeeds.
  */
-import { brokenRepositoryVersionsQuery } from '../../clients/apt/broken-repositories.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { runQueryList } from '../../clients/core/query.ts';
 import { readCachedCves } from '../../engine/cves/pending-cves.ts';
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
@@ -39,23 +37,16 @@ import {
   type WithheldUpdate,
   type WithheldVersion,
 } from '../../model/packages/package-set.ts';
-import {
-  findRejection,
-  getRejectionScope,
-  isValidRejectedPackage,
-  isValidVersionPattern,
-  listAutomaticRejections,
-  type Rejection,
-} from '../../model/packages/rejection.ts';
-import { compareVersions } from '../../model/packages/version.ts';
+import { findRejection, getRejectionScope, listAutomaticRejections, type Rejection } from '../../model/packages/rejection.ts';
 import { findMatchingPin, listWithheldVersions } from '../../model/packages/withheld.ts';
 import { planUpdateCommand } from '../../model/plan/update-command.ts';
-import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { findRecipeCall } from '../../model/recipes/update-setting.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import type { StateStore } from '../../ports/store.ts';
 import type { MachineToPatch } from './machine.ts';
+import { readBrokenRepositoryPins } from '../debian/broken-repository-pins.ts';
 
 /** What earlier runs and refreshes have learned. It is read once for all machines. */
 export interface PatchHistory {
@@ -145,28 +136,4 @@ function listFailedElsewherePins(updates: readonly PackageChange[], { machine, h
     if (update.name === updateCommandName && genericRecipes.includes(findRecipeCall(machine.settings.update ?? '')?.name)) return [];
     return [{ package: stripArchitecture(update.name), version: update.to, cause: 'failed-elsewhere', reason: formatShortList(broken) }];
   });
-}
-
-/** apt still offers what the old lists of a broken repository name, and installs nothing at all if one download fails. */
-async function readBrokenRepositoryPins(
-  changes: readonly PackageChange[],
-  broken: readonly string[] | undefined,
-  hostShell: HostShell,
-): Promise<QueryResult<readonly WithheldVersion[]>> {
-  if (broken === undefined || changes.length === 0) return knownValue([]);
-  const installed = new Map(changes.map(({ name, from }) => [stripArchitecture(name), from]));
-  const [versions] = await runQueryList(hostShell, [
-    brokenRepositoryVersionsQuery(
-      changes.map(({ name }) => name),
-      broken,
-    ),
-  ]);
-  return mapQueryResult(versions, (all) =>
-    all
-      .map(({ name, version }): WithheldVersion => ({ package: stripArchitecture(name), version, cause: 'broken-repository', reason: '' }))
-      .filter(
-        ({ package: name, version }) =>
-          isValidRejectedPackage(name) && isValidVersionPattern(version) && compareVersions(version, installed.get(name) ?? '0~') > 0,
-      ),
-  );
 }

@@ -12,7 +12,7 @@ import {
   wasDeletionRefusedForNow,
   lacksSnapshotSpace,
 } from '../clients/guest-snapshots.ts';
-import { readHaState } from '../../../clients/proxmox/ha-manager.ts';
+import { haResourcesQuery, readHaState } from '../../../clients/proxmox/ha-manager.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { getStepKindWithoutStage, getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
@@ -53,7 +53,8 @@ export const takeSnapshotHandler = defineGuestJobStep(
     remember: async (step, context) => {
       await assertNoSnapshotPileUp(step, context);
       const { guest } = step;
-      const { resources } = await readHaState(getLocalShell(context));
+      const local = getLocalShell(context);
+      const resources = context.getClusterState().ha.known ? (await readHaState(local)).resources : await runQuery(local, haResourcesQuery);
       const sid = guest === undefined ? '' : getHaServiceId(guest);
       return { managed: resources.some((resource) => resource.sid === sid && resource.requested !== 'ignored') };
     },

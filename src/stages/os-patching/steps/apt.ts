@@ -41,7 +41,7 @@ async function recordRefresh({ node }: MachineStep, failure: RepositoryFailure |
   );
 }
 
-/** Unlike a node, the machine goes on with the repositories that work. Its plan learns of the others from its record. */
+/** The machine goes on with the repositories that work. Its plan learns of the others from its record. */
 export const refreshMachinePackageListsHandler = defineMachineStep(
   propertiesByStepKind.refresh,
   createAptRefreshHandler<MachineStep>(

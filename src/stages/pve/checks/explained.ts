@@ -23,7 +23,7 @@ export const pveCheckExplanations: Readonly<
   },
   'config-names': {
     means:
-      '`nodes`, `guests`, a hook or `--node` names a node or guest that does not exist. If the name is mistyped, the setting does not apply to the intended machine. That blocks the runs which the setting could affect. The entry of a removed node is a warning, unless its name resembles a typo. A tag, pool or type that no guest has is a warning too. So are the settings of a missing guest under `guests.patch`, if no guest of the run lacks them. Two tags of a guest may also select entries under `guests.patch` that disagree.',
+      '`nodes`, `guests`, a hook or `--node` names a node or guest that does not exist. If the name is mistyped, the setting does not apply to the intended machine. That blocks the runs which the setting could affect. The entry of a guest that proxroll has seen only warns once that guest is deleted or renamed, and still applies to a renamed one. The entry of a removed node is a warning, unless its name resembles a typo. A tag, pool or type that no guest has is a warning too. So are the settings of a missing guest under `guests.patch`, if no guest of the run lacks them. Two tags of a guest may also select entries under `guests.patch` that disagree.',
     fix: 'Correct the name, or remove it if the machine no longer exists. If tags disagree, add an entry for the guest itself.',
     more: 'An unknown name under `guests.policy` blocks runs that patch nodes or `machines`, an exclusion those that patch guests, and a hook all runs. A `backup` storage that no node has is a warning, and its guests are skipped if they need a backup.',
   },
@@ -87,7 +87,7 @@ export const pveCheckExplanations: Readonly<
     means:
       'The HA manager is busy or unhealthy: a service is moving, in error, fenced or in recovery, a node is in maintenance mode, or the master or a local resource manager (LRM) has not reported for 30 seconds.',
     fix: 'Most of these states are temporary: wait and watch `ha-manager status`. For a service in `error`, run `ha-manager set SID --state disabled` (which stops it), fix the cause, and then set `--state started`. To end leftover maintenance mode, run `ha-manager crm-command node-maintenance disable NODE`.',
-    more: "The check also blocks a reboot if someone has ended the run's own maintenance; `proxroll resume` then drains the node again. It blocks HA migrations if `crs` or a guest's HA settings have an option that proxroll does not know: update proxroll, remove the option, or accept the finding for one run.",
+    more: "A guest that is in `error` before a run is skipped, and blocks only its own node. While the HA state cannot be read, only guests without HA are patched. The check also blocks a reboot if someone has ended the run's own maintenance; `proxroll resume` then drains the node again. It blocks HA migrations if `crs` or a guest's HA settings have an option that proxroll does not know: update proxroll, remove the option, or accept the finding for one run.",
   },
   ceph: {
     means:

@@ -52,6 +52,8 @@ import { readWithLeadNodeReview } from './lead-node.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
 import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
 import { addRunningMachines } from './running-machines.ts';
+import { readRecordSummary } from '../../../engine/records/record-store.ts';
+import { addNamedGuests } from './named-guests.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -76,16 +78,27 @@ async function readCluster(
   // Alertmanager is queried only when the cluster state is read from scratch, so that an unresponsive Alertmanager cannot slow down every
   // poll of a run.
   const alertNames = previous === undefined ? getAlertmanagerConfig(runtime.config)?.wait_for : undefined;
+  const stored = await readRecordSummary(runtime.ports.store);
   const rejectionsRead = readRejections(shell);
   const kernelWaits = new KernelWaits(runtime, previous, lead);
   const [{ quorum, configured }, view, tasks, ceph, { lock, resolvers }, nodes, network, alertmanager, rejections] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
-    readGuestAndHaState(local, clock.now()),
+    // A run that has seen the HA state may be moving guests, and must not go on without it.
+    readGuestAndHaState(local, clock.now(), previous?.ha.known === true),
     needsTaskList ? tryRead(() => readClusterTasks(local)) : undefined,
     readCephFacts(local),
     tryQueries(local, { lock: clusterLockHolderQuery, resolvers: nameServersQuery }),
     Promise.all(
-      listMemberHosts(members).map((host) => collectNodeFacts({ shell, host }, runtime.config, runtime.ports, rejectionsRead, kernelWaits)),
+      listMemberHosts(members).map((host) =>
+        collectNodeFacts(
+          { shell, host },
+          runtime.config,
+          runtime.ports,
+          rejectionsRead,
+          kernelWaits,
+          stored.machines.find(({ title }) => title === host.name)?.brokenRepositories,
+        ),
+      ),
     ),
     readClusterRoutes(
       members,
@@ -135,7 +148,12 @@ async function readCluster(
     ...kernelWaits.summarize(),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),
   };
-  const sized = await addMissingDiskSizes(await addRunningMachines(state, reachable, previous), reachable, runtime.config, previous);
+  const sized = await addMissingDiskSizes(
+    await addRunningMachines(addNamedGuests(state, stored, runtime.config), reachable, previous),
+    reachable,
+    runtime.config,
+    previous,
+  );
   const decided = withShutdownFallbacks(await addStatusOfIsolatedGuests(sized, runtime), runtime.config);
   const observed = await addBootFindings(decided, runtime.config, reachable);
   const live = await storeKernelRecords(observed, addKernelEvidence(observed, runtime.config, previous !== undefined), runtime.ports);

@@ -52,9 +52,15 @@ export function findUnsettledHaState(node: string, cluster: ClusterState): Unset
 
 const checkStatusAdvice = 'check the output of ha-manager status, then: proxroll resume';
 
-/** Finds HA services in the `error` state. They failed during this run, because a run cannot start while any service is in that state. */
+/** Lists the HA services that have entered the `error` state during this run. */
+export function listNewHaErrors(cluster: ClusterState): readonly HaServiceFacts[] {
+  return listHaServices(cluster).filter(
+    ({ sid, state, requested }) => state === 'error' && requested !== 'ignored' && cluster.earlierHaErrors?.includes(sid) !== true,
+  );
+}
+
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
-  const services = listHaServices(cluster).filter(({ state, requested }) => state === 'error' && requested !== 'ignored');
+  const services = listNewHaErrors(cluster);
   if (services.length === 0) return undefined;
   const resets = services.map(({ sid }) => `ha-manager set ${sid} --state disabled, and ha-manager set ${sid} --state started`);
   const unlock = suggestUnlock(listServiceGuests(services, cluster));

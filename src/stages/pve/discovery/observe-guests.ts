@@ -9,6 +9,7 @@ import {
   readHaState,
   readHaStateFromApi,
   haFilesQuery,
+  haResourcesQuery,
   buildHaFacts,
   type HaStatusAndResources,
 } from '../../../clients/proxmox/ha-manager.ts';
@@ -16,7 +17,7 @@ import type { GuestLocation } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { replicationStateQuery, type ReplicationState } from '../clients/replication.ts';
 import { clusterResourceFileQueries, getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { tryQuery, type QueryResults } from '../../../clients/core/query.ts';
-import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
+import { getHaServiceId, unreadableHaState, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listServersOfStorage, type HaFacts, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -41,13 +42,21 @@ export interface GuestAndHaState {
  * Reads the state of all guests, storages and HA services from the cluster file system. This takes one call, however many guests there are.
  *
  * @param nowMs The current time, used to compute the age of the HA manager's status.
+ * @param needsHaState If false, the guests are known even without the HA manager's state, provided that its list of resources can be read.
  */
-export async function readGuestAndHaState(local: HostShell, nowMs: number): Promise<GuestAndHaState> {
+export async function readGuestAndHaState(local: HostShell, nowMs: number, needsHaState = false): Promise<GuestAndHaState> {
   const files = await tryQueries(local, { written: haFilesQuery, ...clusterResourceFileQueries });
   const macs = mapMacsToVmids(valueOrDefault(files.configs, new Map<number, GuestConfigFile>()));
   const state = await buildGuestAndHaState(files, local, nowMs);
-  // Without the HA state, every guest would pass for one that HA does not manage, and the gates for HA guests would be skipped.
-  return { ...state, guests: state.guests.known && !state.ha.known ? state.ha : state.guests, macs };
+  if (!state.guests.known || state.ha.known) return { ...state, macs };
+  const resources = needsHaState ? state.ha : await tryQuery(local, haResourcesQuery);
+  // Without that list, every guest would pass for one that HA does not manage, and the gates for HA guests would be skipped.
+  if (!resources.known) return { ...state, guests: state.ha, macs };
+  const guests = state.guests.value.map((guest) => {
+    const requested = resources.value.find(({ sid }) => sid === getHaServiceId(guest))?.requested ?? 'ignored';
+    return requested === 'ignored' ? guest : { ...guest, ha: { requested, crmState: unreadableHaState } };
+  });
+  return { ...state, guests: knownValue(guests), macs };
 }
 
 /** Like `readGuestAndHaState`, but reads a guest's configuration again only if it may have changed. */

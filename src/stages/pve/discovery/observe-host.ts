@@ -95,6 +95,7 @@ import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.t
 import { restartingUnitsQuery } from '../clients/restarting-units.ts';
 import { bootPartitionSpaceQuery } from '../clients/boot/partition-space.ts';
 import { resolveKernelLog } from './kernel-log.ts';
+import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -111,9 +112,10 @@ export async function collectNodeFacts(
   ports: ObserverPorts,
   rejections: Promise<RejectionList>,
   kernelWaits: KernelWaits,
+  brokenRepositories?: readonly string[],
 ): Promise<HostQueryResult> {
   try {
-    return { answered: true, facts: await observeFacts(target, config, ports, rejections, kernelWaits) };
+    return { answered: true, facts: await observeFacts(target, config, ports, rejections, kernelWaits, brokenRepositories) };
   } catch (error) {
     if (!(error instanceof ShellError) || error.kind === 'dry-run') throw error;
     return { answered: false, code: error.kind, why: error.message, ...(error.isSudoRefusal ? { isSudoRefusal: true } : {}) };
@@ -126,6 +128,7 @@ async function observeFacts(
   { clock, store }: ObserverPorts,
   rejections: Promise<RejectionList>,
   kernelWaits: KernelWaits,
+  brokenRepositories: readonly string[] | undefined,
 ): Promise<HostFacts> {
   // The apt simulation is by far the slowest query, so it starts first.
   const simulated = hasCachedPackageState(target) ? undefined : simulateUpgrade(target);
@@ -208,7 +211,10 @@ async function observeFacts(
   const [kernel, pinAge, upgrades, dkms, redundancy, competitors, restarts, fastRestarts, backupServer, unattended] = await Promise.all([
     addRollbackPin(target, kernelFacts, kernelPins),
     readKernelPinAge(target, kernelFacts, { clock, store }),
-    readSelectedUpgrades(target, { ...results, kernel: kernelFacts }, await rejections, kernelWaits, config, { clock, store }),
+    readSelectedUpgrades(target, { ...results, kernel: kernelFacts }, await rejections, kernelWaits, brokenRepositories, config, {
+      clock,
+      store,
+    }),
     readDkmsModuleFacts(target, installed),
     readStorageRedundancyFacts(target, redundancySystems, config),
     proxpatchFile.then((file) => readCompetingServiceFacts(target, competingServices, file)),
@@ -328,6 +334,7 @@ async function readSelectedUpgrades(
   state: HostPackageState & Pick<HostFacts, 'fileSystems' | 'kernel'>,
   rejections: RejectionList,
   kernelWaits: KernelWaits,
+  brokenRepositories: readonly string[] | undefined,
   config: Config,
   ports: ObserverPorts,
 ): Promise<Pick<HostFacts, 'pending' | 'fetchBytes'>> {
@@ -342,7 +349,11 @@ async function readSelectedUpgrades(
   const waits = await kernelWaits.decide(target, available.value, state.kernel);
   if (!waits.known) return { pending: waits };
   const pins = listWithheldVersions({ machine: target.host.name, rejections: rejections.value, waitingKernels: waits.value.pins });
-  const selected = await selectAptUpgrades(target, await readPinnedSimulation(target, state, pins), { ...config, upgrade }, ports);
+  const unusable = await readBrokenRepositoryPins(available.value.changes, brokenRepositories, target);
+  if (!unusable.known) return { pending: unusable };
+  const pinned = await readPinnedSimulation(target, state, [...pins, ...unusable.value]);
+  const allowed = brokenRepositories === undefined ? pinned : mapQueryResult(pinned, (set) => ({ ...set, brokenRepositories }));
+  const selected = await selectAptUpgrades(target, allowed, { ...config, upgrade }, ports);
   // The plan must announce the reboot for a fix that only its changelog reveals.
   const marked =
     selected.known && rebootsNodeForFixes(config, target.host.name)

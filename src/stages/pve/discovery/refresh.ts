@@ -17,6 +17,7 @@ import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { copyKnownDiskSizes } from './disk-sizes.ts';
 import { listNewHaMoves } from './ha-moves.ts';
 import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
+import { addFormerNames } from '../../../model/records/named-guests.ts';
 
 export interface ClusterWithGuests {
   readonly cluster: ClusterState;
@@ -56,7 +57,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
         : { ...node, online, host: { ...node.host, facts: { ...node.host.facts, memory } } };
     }),
   );
-  const sized = withVmMemorySetting(view.guests.value, context.runtime.config.vm_memory);
+  const sized = withVmMemorySetting(addFormerNames(view.guests.value, previous.namedGuests), context.runtime.config.vm_memory);
   const guests = withPeakMemoryUsage(sized, previous.guests).map((guest) =>
     copyKnownDiskSizes(copyKnownReplicas(guest, previous), previous),
   );

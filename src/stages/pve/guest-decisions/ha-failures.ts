@@ -12,7 +12,7 @@ import {
 } from '../../../model/guests/guest.ts';
 import type { DrainStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { findFailedHaServices, listHaServices } from '../discovery/ha-settled.ts';
+import { findFailedHaServices, listNewHaErrors } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { formatLogHint, type Situation, findRunningTask } from './situation.ts';
 
@@ -30,7 +30,7 @@ export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: st
 
 /** Lists the HA guests that are down and that the HA manager will not start again, whether or not this run moved them. */
 export function listGuestsAbandonedByHa({ guests, cluster }: ClusterWithGuests): readonly GuestFacts[] {
-  const errors = new Set(listHaServices(cluster).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
+  const errors = new Set(listNewHaErrors(cluster).map(({ sid }) => sid));
   return guests.filter((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
 }
 

@@ -25,9 +25,13 @@ import { pinKernelHandler, rejectHandler, unpinKernelHandler } from './rollback.
 import { canaryHandler } from './canary.ts';
 import { readPartialAptUpgrade } from '../../debian/partial-upgrade.ts';
 import { withLrmDeadlockRecovery } from './lrm-deadlock.ts';
+import { recordNodeRefresh, tolerateVendorRepositories } from './refresh.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
-  refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
+  refresh: createAptRefreshHandler<Step>(async (step, context) => {
+    await recordNodeRefresh(step.node, undefined, context);
+    prefetchStateAfterLastJob(step, context);
+  }, tolerateVendorRepositories),
   fetch: createPackageDownloadHandler(prefetchStateAfterLastJob),
   'balancer-off': suspendLoadBalancerHandler,
   'balancer-on': resumeLoadBalancerHandler,

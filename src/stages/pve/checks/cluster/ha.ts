@@ -12,7 +12,7 @@ import {
 } from '../check-context.ts';
 import { isLrmBlocked } from '../../../../model/run/temporary-change.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
-import { formatClearHaErrorHint, formatFrozenHaServiceHint } from '../../../../model/guests/guest.ts';
+import { formatClearHaErrorHint, formatFrozenHaServiceHint, formatGuestTitle, getHaServiceId } from '../../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
 import { checkNameServersInHaMaintenance } from '../guests/name-servers.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
@@ -24,9 +24,13 @@ import { isToleratedOfflineNode } from './offline-nodes.ts';
 const staleAfterS = 30;
 
 export const checkHaManagerHealth: PreflightCheck = (context) => {
-  const { ha, membership } = context.cluster;
+  const { ha, membership, guests } = context.cluster;
   if (membership.kind === 'lone') return [];
-  if (!ha.known) return buildReadFailureFinding('cluster', 'the state of the HA manager is unknown', ha.why);
+  if (!ha.known) {
+    // The plan skips the guests that HA manages.
+    const severity = guests.known && !mayDisplaceGuests(context) ? 'warning' : 'unknown';
+    return buildReadFailureFinding('cluster', 'the state of the HA manager is unknown', ha.why, severity);
+  }
   if (ha.value.kind === 'unused') return [];
   const activeHa = ha.value;
   // Without active services, the master and the LRMs may go idle and stop updating their timestamps.
@@ -151,6 +155,12 @@ function isServiceInRun({ sid, state }: HaServiceFacts, context: PreflightContex
   return ['fence', 'recovery'].includes(state) || guest === undefined || mayDisplaceGuests(context) || mayPatchGuest(guest, context);
 }
 
+/** An error from before the run blocks only the guest's node, which HA cannot empty. The plan skips the guest itself. */
+function isErrorBlocking({ sid, node }: HaServiceFacts, { cluster, config, scope, checkedNodes }: PreflightContext): boolean {
+  if (config.manualNode !== undefined || config.rollback !== undefined || checkedNodes.some(({ name }) => name === node)) return true;
+  return scope.when !== 'start' && cluster.earlierHaErrors?.includes(sid) !== true;
+}
+
 function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: PreflightContext): PreflightCheckFindings {
   const { sid, node, state, target } = service;
   const maintenanceNode = getHaFailbackNode(service);
@@ -162,10 +172,16 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   if (state === 'error') {
     const timing =
       context.config.rollback?.node === node ? '; if the update is the cause, start it only after the rollback has finished' : '';
-    return toBlocker(
-      `the HA manager could not start or move ${sid}`,
-      `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
-    );
+    const guests = valueOrDefault(context.cluster.guests, []).filter((guest) => getHaServiceId(guest) === sid);
+    return {
+      severity: isErrorBlocking(service, context) ? 'blocker' : 'warning',
+      subject: sid,
+      headline: `the HA manager could not start or move ${sid}`,
+      evidence,
+      advice: `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
+      // A later error may come from the update, and so concerns more than its guest.
+      ...(context.scope.when === 'start' ? { guests: guests.map(formatGuestTitle) } : {}),
+    };
   }
   if (state === 'fence' || state === 'recovery')
     return toBlocker(

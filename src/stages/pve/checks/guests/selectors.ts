@@ -8,10 +8,11 @@ import {
   type UnmatchedSelector,
 } from '../../../../config/selector-problems.ts';
 import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
-import { formatGuestTitle, mayGuestBeRunning } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatGuestSelector } from '../../../../model/guests/selector.ts';
 import type { FindingWithoutCheckName } from '../check-context.ts';
 import { mayDisplaceGuests, mayPatchGuest, type RunScopeContext } from '../run-scope.ts';
+import { namesDeletedGuest } from '../../../../model/records/named-guests.ts';
 
 export function checkGuestSelectors(context: RunScopeContext): readonly FindingWithoutCheckName[] {
   const { cluster, config, scope } = context;
@@ -21,6 +22,7 @@ export function checkGuestSelectors(context: RunScopeContext): readonly FindingW
     const { path, isGroup, isSelecting } = selector;
     // A type cannot be mistyped, so its entry just waits for the first such guest.
     if (selector.selector.kind === 'type') return false;
+    if (namesDeletedGuest(selector.selector, cluster.namedGuests)) return false;
     const section = path[0] === 'guests' ? path[1] : path[0];
     if (section === 'patch' && !patchesGuests) return false;
     if (scope.when !== 'start') return isBlocking(selector, context) || (section === 'policy' && !isGroup);
@@ -32,6 +34,7 @@ export function checkGuestSelectors(context: RunScopeContext): readonly FindingW
     patchesGuests && scope.when === 'start' ? listPatchConflicts(config, cluster.guests.value.filter(mayGuestBeRunning)) : [];
   return [
     ...unmatched.map((selector) => describeUnmatchedSelector(selector, context)),
+    ...(scope.when === 'start' ? listOutdatedNames(cluster.guests.value, context) : []),
     ...conflicts.map(({ guest, conflict }): FindingWithoutCheckName => {
       const { why, remedy } = describePatchConflict(conflict, guest, config);
       const subject = formatGuestTitle(guest);
@@ -46,7 +49,30 @@ export function checkGuestSelectors(context: RunScopeContext): readonly FindingW
   ];
 }
 
-/** An entry for a missing guest blocks a run in which it could protect another guest, because its name may be mistyped. */
+function listOutdatedNames(
+  guests: readonly GuestFacts[],
+  { cluster: { namedGuests = [] } }: RunScopeContext,
+): readonly FindingWithoutCheckName[] {
+  const deleted = namedGuests
+    .filter(({ isGone }) => isGone === true)
+    .map(({ selector }) => ({
+      headline: `the configuration names guest ${selector}, which no longer exists`,
+      evidence: 'it was seen earlier, so this is no typo',
+      advice: `remove ${selector} from the config`,
+    }));
+  const renamed = guests.flatMap((guest) =>
+    (guest.formerNames ?? []).map((former) => ({
+      headline: `the configuration names guest ${former}, which is now ${formatGuestTitle(guest)}`,
+      evidence: 'the entries for its old name still apply to it',
+      advice: guests.some(({ name }) => name === former)
+        ? 'add an entry for its new name to the config'
+        : `replace ${former} with its new name in the config`,
+    })),
+  );
+  return [...deleted, ...renamed].map((texts) => ({ severity: 'warning', subject: 'cluster', ...texts }));
+}
+
+/** An entry for a guest that was never seen blocks a run in which it could protect another guest, because its name may be mistyped. */
 function isBlocking(unmatched: UnmatchedSelector, context: RunScopeContext): boolean {
   const { cluster, config, scope } = context;
   if (scope.when !== 'start') return isProtectionAddedSinceStart(unmatched, scope.protectedGuests);

@@ -10,6 +10,7 @@ import {
   type PreflightCheckFindings,
 } from '../check-context.ts';
 import { isNodeExcluded } from '../../../../config/node-settings.ts';
+import { isOfficial, isProxmoxVeRepository, isThirdPartyRepository } from '../../../../model/cluster/repository-origin.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
 /** These suite names switch to the next Debian release when it is published. The Release file gives their current codename. */
@@ -140,10 +141,6 @@ function compareWithReferenceNode(
   };
 }
 
-export function isProxmoxVeRepository({ component, uri }: RepositoryFacts): boolean {
-  return /^(pve-enterprise|pve-no-subscription|pve-test|pvetest)$/.test(component) || /\/debian\/pve\/?$/.test(uri);
-}
-
 function checkProxmoxRepository({ node }: ReachableNode, rows: readonly RepositoryFacts[]): PreflightCheckFindings {
   if (rows.some(isProxmoxVeRepository)) return [];
   return {
@@ -220,26 +217,6 @@ function suppliesSystemPackages(row: RepositoryFacts): boolean {
   if (isThirdPartyRepository(row)) return false;
   const isFetched = row.origin !== undefined || row.trusted !== undefined;
   return isFetched || isOfficial(row) || isProxmoxVeRepository(row) || /\b(mirrors?|ftp\d*)\b|proxmox|\/ceph-/.test(row.uri);
-}
-
-/**
- * Returns whether a repository belongs to a third party, meaning neither Debian nor Proxmox. The answer is based on the origin in the
- * repository's Release file, or on its URL if apt has not fetched that file yet.
- */
-export function isThirdPartyRepository(row: RepositoryFacts): boolean {
-  // Debian and Proxmox always set an origin, so a Release file without one belongs to a third party.
-  if (row.origin !== undefined || row.trusted !== undefined) return !/^(Debian|Proxmox)\b/i.test(row.origin ?? '');
-  return !isOfficial(row) && !looksLikeMirror(row);
-}
-
-/** Recognises a mirror of Debian or Proxmox VE by its path and component. */
-function looksLikeMirror({ uri, component }: RepositoryFacts): boolean {
-  if (/^(pve-|pvetest$)/.test(component) || /proxmox|\/debian\/(pve|ceph-\w+)\/?$/.test(uri)) return true;
-  return /^(main|contrib|non-free(-firmware)?)$/.test(component) && /\/debian(-security)?\/?$/.test(uri);
-}
-
-function isOfficial(row: RepositoryFacts): boolean {
-  return /\b(debian\.org|proxmox\.com)\b/.test(row.uri);
 }
 
 function isEnterprise(row: RepositoryFacts): boolean {
