@@ -71,3 +71,14 @@ for (const [job, count] of [
     assert.deepEqual(listPatched(site), [110, 111]);
     assert.equal(site.program.world.backups.all.filter(({ owner }) => owner !== 'user').length, count);
   });
+
+for (const start of ['02:00', '03:01'])
+  test(`a job from ${start} that fills the window is an open problem of its node`, async () => {
+    const guests = { 110: buildContainer('files', {}, { backupMs: 6 * hourMs }) };
+    const config = `guests: { policy: shutdown, patch: { all: true } }\n${window}`;
+    const site = await NightlySite.create(guests, config, 'targets: [pve1, files], reboot: always');
+    const firstMs = Date.parse(`2026-03-02T${start}Z`);
+    site.program.world.backupJobs.add({ storage: 'usb', findNextStartMs: (atMs) => (atMs < firstMs ? firstMs : atMs + dayMs) });
+    await site.passNights();
+    assert.match(await readStatus(site), /Open problem of pve1: not patched.{0,500}move either the backup job/);
+  });

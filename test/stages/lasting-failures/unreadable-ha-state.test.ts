@@ -42,7 +42,7 @@ for (const [fault, reason] of [
       110: buildContainer('web', { pending }),
       111: buildContainer('shop', { pending }, { ha: { state: 'started' }, replicas: { pve2: { ageMs: 60_000 } } }),
     };
-    const site = await NightlySite.create(guests, 'guests.patch: { type:ct: { snapshot: true } }', 'targets: type:ct', [faults]);
+    const site = await NightlySite.create(guests, 'guests.patch: { type:ct: { snapshot: true } }', 'targets: [pve1, type:ct]', [faults]);
     const { program } = site;
     if (fault === 'error') setHaState(program.world, 111, 'error');
     else faults.arm({ command: 'manager_status', times: Infinity, does: { kind: 'exits', exitCode: 2, stdout: '', stderr: '' } });

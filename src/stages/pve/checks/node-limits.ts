@@ -31,6 +31,7 @@ const skipsByCheck: Readonly<Record<string, 'reboot' | 'node'>> = {
   'guest-policy': 'reboot',
   'guest-moves': 'reboot',
   memory: 'reboot',
+  ha: 'node',
   tasks: 'node',
   'boot-facts': 'node',
   'boot-loader': 'node',
@@ -94,6 +95,8 @@ export function findLimitOfNode(node: string, blockers: readonly Finding[], clus
 /** The list is empty if the blocker stops all node work. */
 export function listAffectedNodes(blocker: Finding, cluster: ClusterState): readonly string[] {
   if (skipsByCheck[blocker.check] === undefined) return [];
+  // Of HA's problems, only a guest in the state `error` leaves the other nodes safe to patch.
+  if (blocker.check === 'ha' && (blocker.guests === undefined || !/^(vm|ct):/.test(blocker.subject))) return [];
   if (cluster.nodes.some(({ name }) => name === blocker.subject)) return [blocker.subject];
   return listAffectedGuests(blocker, cluster).map(({ node }) => node);
 }

@@ -19,7 +19,8 @@ import { readNodeTurnEstimateMs } from './time-budget.ts';
 import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { isNodeLeftAlone } from '../../../model/run/node-limit.ts';
+import { createBlockedPause } from '../steps/blocked-pause.ts';
 
 /** The usual time from the shutdown of a node's guests until its scheduler runs again. */
 const rebootMs = 5 * 60_000;
@@ -31,6 +32,7 @@ const rebootMs = 5 * 60_000;
  */
 export async function waitForJobOnNode(node: string, context: RunContext): Promise<void> {
   const [cluster, { config, ports }] = [context.getClusterState(), context.runtime];
+  if (isNodeLeftAlone(config, node)) return;
   const hasTask = valueOrDefault(cluster.tasks, []).some((task) => task.node === node && task.type === 'vzdump');
   if (cluster.mayHaveBackupJobs !== true || config.rollback !== undefined || (!hasTask && !hasMetRunningJob(context))) return;
   const estimateMs = await readNodeTurnEstimateMs(node, context);
@@ -39,12 +41,19 @@ export async function waitForJobOnNode(node: string, context: RunContext): Promi
   const onTimeout = (): never => {
     const headline = `${node} was not started: its backup job lasts longer than the run can wait`;
     const advice = `if that happens every time, ${moveScheduleAdvice}`;
-    if (config.windows.length > 0) throw createNextWindowPause(headline, `the job fills the window; ${advice}`, config, ports.clock.now());
-    throw new PauseError('check.blocked', {
-      headline,
-      evidence: 'the job is still running',
-      advice: (retry) => `${advice}; after the job: ${retry}`,
-    });
+    // The timer skips the node instead, which keeps its work due and opens a problem.
+    if (config.windows.length > 0 && context.state().trigger !== 'timer')
+      throw createNextWindowPause(headline, `the job fills the window; ${advice}`, config, ports.clock.now());
+    throw createBlockedPause([
+      {
+        check: 'tasks',
+        severity: 'blocker',
+        subject: node,
+        headline,
+        evidence: 'the job is still running',
+        advice: `wait for the job; ${advice}`,
+      },
+    ]);
   };
   const poll = async (): Promise<PollResult<void>> =>
     (await findBackupObstacle(turn, context))?.kind === 'running'
