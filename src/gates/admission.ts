@@ -229,7 +229,11 @@ function judgeFindings(
     getWindowRemainingMs(wait.window),
     isTransient ? Infinity : gracePeriodMs - wait.sinceTransientMs,
   );
-  return remainingMs > 0 ? { kind: 'wait', findings: blockers, isTransient, remainingMs } : { kind: 'blocked', findings: escalated };
+  // A backup job may fill every window, so the last quarter is kept for the machines that it does not block.
+  const isLastQuarter = blockers.some(({ check }) => check === 'tasks') && 3 * getWindowRemainingMs(wait.window) <= wait.elapsedMs;
+  return remainingMs > 0 && !isLastQuarter
+    ? { kind: 'wait', findings: blockers, isTransient, remainingMs }
+    : { kind: 'blocked', findings: escalated };
 }
 
 function delaysScheduledRun({ check, passes }: Finding): boolean {

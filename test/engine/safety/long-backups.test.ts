@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildContainer, NightlySite, securityFix } from '../records/nightly-site.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
 
 const [hourMs, dayMs] = [3_600_000, 86_400_000];
 const window = "windows: ['mon-sun 03:00-05:00']";
@@ -77,6 +78,7 @@ for (const start of ['02:00', '03:01'])
     const guests = { 110: buildContainer('files', {}, { backupMs: 6 * hourMs }) };
     const config = `guests: { policy: shutdown, patch: { all: true } }\n${window}`;
     const site = await NightlySite.create(guests, config, 'targets: [pve1, files], reboot: always');
+    publishPackages(site.program.world.node('pve1'), [securityFix]);
     const firstMs = Date.parse(`2026-03-02T${start}Z`);
     site.program.world.backupJobs.add({ storage: 'usb', findNextStartMs: (atMs) => (atMs < firstMs ? firstMs : atMs + dayMs) });
     await site.passNights();

@@ -29,8 +29,9 @@ export function mayPatchGuest(guest: GuestFacts, context: RunScopeContext): bool
 
 /** Guests are moved or stopped for the update of a node, and for that of a storage server under `machines`. */
 export function mayDisplaceGuests(context: RunScopeContext): boolean {
-  return (
-    patchesNodes(context) ||
-    (mayRunStage('machines', context) && Object.values(context.config.machines).some(({ kind }) => kind !== 'unifi'))
-  );
+  return patchesNodes(context) || mayPatchServers(context);
+}
+
+export function mayPatchServers(context: RunScopeContext): boolean {
+  return mayRunStage('machines', context) && Object.values(context.config.machines).some(({ kind }) => kind !== 'unifi');
 }

@@ -16,7 +16,7 @@ import { formatClearHaErrorHint, formatFrozenHaServiceHint, formatGuestTitle, ge
 import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
 import { checkNameServersInHaMaintenance } from '../guests/name-servers.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
-import { mayDisplaceGuests, mayPatchGuest } from '../run-scope.ts';
+import { mayDisplaceGuests, mayPatchServers, mayPatchGuest, patchesNodes } from '../run-scope.ts';
 import { checkUnknownHaOptions } from './ha-options.ts';
 import { isToleratedOfflineNode } from './offline-nodes.ts';
 
@@ -27,8 +27,9 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
   const { ha, membership, guests } = context.cluster;
   if (membership.kind === 'lone') return [];
   if (!ha.known) {
+    const touchesNodes = patchesNodes(context) && context.config.nodeLimits?.some(({ skips }) => skips === 'all') !== true;
     // The plan skips the guests that HA manages.
-    const severity = guests.known && !mayDisplaceGuests(context) ? 'warning' : 'unknown';
+    const severity = guests.known && !touchesNodes && !mayPatchServers(context) ? 'warning' : 'unknown';
     return buildReadFailureFinding('cluster', 'the state of the HA manager is unknown', ha.why, severity);
   }
   if (ha.value.kind === 'unused') return [];
