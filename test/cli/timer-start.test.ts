@@ -138,13 +138,12 @@ test('stops waiting at deadlines.drain, and patches the other nodes', async () =
   assert.deepEqual(patchedNodes(service), ['pve1', 'pve3']);
 });
 
-test('stops waiting at the end of the window', async () => {
-  const service = await createCluster("windows: ['sun 03:00-04:45']\ntime_zone: UTC");
+test('keeps the last quarter of the window for the other nodes', async () => {
+  const service = await createCluster("windows: ['sun 03:00-06:00']\ntime_zone: UTC");
   inject(service, operatorFaults.startsBackup(102, 300 * minuteMs));
-  assert.equal(await service.runs(), 3);
-  assert.equal(Math.floor(service.clock.elapsed() / minuteMs), 45);
-  assert.deepEqual(journals(service), []);
-  assert.match(service.log, /blocker: a backup of 102 is running on pve2/);
+  assert.equal(await service.runs(), 0);
+  assert.match(service.log, /run 20260301-0530-\w+ began.*the timer skips pve2: a backup of 102 is running on pve2/s);
+  assert.deepEqual(patchedNodes(service), ['pve1', 'pve3']);
 });
 
 test('refuses a start by an operator at once when a backup runs', async () => {

@@ -29,7 +29,7 @@ import { renamedSysctlConfKeysQuery, sysctlConfKeysQuery } from '../../pve/clien
 import { tryQueries, tryRead } from '../../pve/discovery/try-read.ts';
 import { tryNewSources, type SourceTrial } from '../../pve/release-upgrade/source-trial.ts';
 import { areSourcesSwitched, translateSources } from '../../pve/release-upgrade/source-translation.ts';
-import { isThirdPartyRepository } from '../../pve/checks/nodes/repositories.ts';
+import { isThirdPartyRepository } from '../../../model/cluster/repository-origin.ts';
 import { manualPackagesQuery, releaseSurveyQuery, type ReleaseSurvey } from '../clients/release-survey.ts';
 
 export interface GuestPackageState {
