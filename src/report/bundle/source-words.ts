@@ -1,4 +1,4 @@
-/** The words of proxroll's own messages, and the field names of its model. `npm run bundle-words` generates this file. */
+/** The words of proxroll's own messages and parsers, and the field names of its model. `npm run bundle-words` generates this file. */
 
 export const sourceWords: string = `
 /-----begin /-----end /-pve /.exec /.test //p /_npx /active-operations /admin/datastore /admin/gc /admin/prune /admin/sync
@@ -442,57 +442,57 @@ withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
-a60b aacraid ab aborting accuracyusec acme acquiredpkglock activity adapter aes af84d1bc ahci algorithm aliases alive alloc
-allocate almalinux amdgpu ap apache2 append aptupdate archiveslockedby arcmsr arg arm64 asking askingconffile ata atd ate ath
-atlantic atm attempting authenticamd authorization autoactivation autodetect autodetection autodev autoinstall awaited
+a60b aacraid ab aborting accuracyusec acme acquiredpkglock activity adapter additional aes af84d1bc ahci algorithm aliases alive
+alloc allocate almalinux amdgpu ap apache2 append aptupdate archiveslockedby arcmsr arg arm64 asking askingconffile ata atd ate
+ath atlantic atm attempting authenticamd authorization autoactivation autodetect autodetection autodev autoinstall awaited
 awaitingrollback b6c7 backfill backfilling backoff badkernel bare bc belongstoongoingturn benchmark bluetooth bnx bnxt body
 bootdisk br branch brcm brd breaker broadcast bt buffer buffers buildrevertstepid builds busybox buttons bwlimit calendars calling
 calls canceled candidate cared category cc ce cf cfs channel channels children chroot ci cipher cksum cleanup click clinfo
 cloudinit cmac cmap cni collections color com comment compilation completely condition conffile conffold confidentiality conntrack
 constraint consult containerd contrib converged couldn counter countlines cpg createdby cron cs d800 dac dataset davfs dbff dbg de
 deb13u1 deb13u2 dec deferred degree delaying deletearchive denied denymode depmod desc destination devel devfs devid devtools dfsg
-dgram di dialect died disconnect diskread diskwrite disperse distribute diversion dlbcps dlstatus dma dnf5 doesn domain don door
-double downgrading downloadarchives dpkginterruptedmessage dr dracut drivename drm dropins drwxr dst dunknown duration ea ebusy ed
-edition edk2 efidisk einval emask embeds encountered encrypted encryption endings endpoint endtime engine enp9s0 enumeration
-environment enx enx02fc00000001 eperm errno errordescription esp esps eth eth0 everyday ew ewn exception exfat expiration
-explicitly ext ext2 ext3 extid extrainfo fa fail2ban failatconffileprompt failcount faildownload failinpveapthook failwithheldlock
-falling family fatal faulty fe00 fe0f fe1982064b14dfae3c61793982de929decab21a4 feb feff fetchonly fffd ffff field fifty fileid
-filtered filtering finally findindex findmirrorerror findofficialorigin findrepositoryerror findrepositoryof footer forced
-forcestop forever fork formataptsize formatcandidate formatted fpu fragment freebsd freebytes fresh frr fsmap ftp functioning
-fuseblk fusemountsquery fwbr fwln fwpr general generic genuineintel getarchivefilename getawaitedmachine getcachefreebytes getty
-gid gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted handle hard
-hasintervals hastart hastop hc hcd hd hda helper heuristics hi highest hits hpsa huge hut hw hyper i0 i386 ib ice ide ids ie ieee
-ifindex ifname ig ii imgdel immediate implementer implementing included inet inet6 infiniband ing inhibitor initialize
+dgram di dialect died disconnect diskread diskwrite disperse distribute distutils diversion dlbcps dlstatus dma dnf5 doesn domain
+don door double downgrading downloadarchives dpkginterruptedmessage dr dracut drivename drm dropins drwxr dst dunknown duration ea
+ebusy ed edition edk2 efidisk einval emask embeds encountered encrypted encryption endings endpoint endtime engine enp9s0
+enumeration environment enx enx02fc00000001 eperm errno errordescription esp esps eth eth0 everyday ew ewn exception exfat
+expiration explicitly ext ext2 ext3 extid extrainfo fa fail2ban failatconffileprompt failcount faildownload failinpveapthook
+failwithheldlock falling family fatal faulty fe00 fe0f fe1982064b14dfae3c61793982de929decab21a4 feb feff fetchonly fffd ffff field
+fifty fileid filtered filtering finally findindex findmirrorerror findofficialorigin findrepositoryerror findrepositoryof footer
+forced forcestop forever fork formataptsize formatcandidate formatted fpu fragment freebsd freebytes fresh frr fsmap ftp
+functioning fuseblk fusemountsquery fwbr fwln fwpr general generic genuineintel getarchivefilename getawaitedmachine
+getcachefreebytes getty gid gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted
+handle hard hasintervals hastart hastop hc hcd hd hda helper heuristics hi highest hits hpsa huge hut hw hyper i0 i386 ib ice ide
+ids ie ieee ifindex ifname ig ii imgdel immediate implementer implementing included inet inet6 infiniband ing inhibitor initialize
 initializing initiate initscript inode installkind installpackages integrity intermediate iohits ionice ipcc irq isall isbalancer
 isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin isstoppedfor istakendownbyrun
-itw ivshmem iwl ixgbe java jenkins jobid kcur keepsmachineoutofservice keepsnodeinhamaintenance keptback kmod knet ko ksta
-kthreadd kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft lib32 libc libceph libjvm libphp8 libproxmox
-libpve librados library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo listchanges listchangestorevertatpause
-listmovesofguest listrequestedpackages liststablenodes listvalues listvmids lms loading locale locales lockd lockedby lockup
-logical logrotate lookup lowest lpfc lr lrwxr lv lvm2 lxcfs lzo lzop macros main malformed manpage mask math maxcpu maxdisk maxmem
-maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions menuentry minimal misses mit mixed
-mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu multi musl mutes
-mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout nextsync nfs4 nic nmw nn noarch nodename
-nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion oops opcode openpgp
-openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs packagems pae pam parallel parameters parts
-pattern pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver placements planremainingrevertsteps
-planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll poweroff preconditions preconfigure preferred
-prefixlen prefsrc preview printindextargets printpackagelist printsummary printuris privilege processed processor processors
-profile properly protection protectsrestartingosds protocol provider proxies prunes prunings pse pstart pushes pve2c pveapitoken
-pvenode pxe python3 pyzfs qede qemu0 qla qsd quota r0 radeon rados randomizeddelayusec rank ranks rcu rdmsr rdwr realm rec
-reconnect recordcommand recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs relatime
-releasechangedpattern remapped remedy remount remov removal removepackage removepackages renms reoffice reply reshape resolver
-resolving reswan resync retrieving revalidation rewolf rgw rip ro round rpi rpool rs rsync rt rtnetlink rtw runautoclean runclean
-rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr rwxrwxrwt rwxsstt san sas sata savevm scanning schema
-scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary selecting selection seq serror setupcon sfc sharepath shim
-shm silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3 smp snapshotting snapstate snaptrim snd snfy softlevel
-solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm stablenodes standbys startall startsat
-startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient sum supportend svn swap swaptotal
-swtpm sym synchronize syncs syncsource synctarget t64 talloc tap tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle
-termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit timezone timing ting tofixed tpmstate tpmstate0
-traceback transaction transmit triggered tsc tun tx ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized
-unified unifises uninitialized unique unmet unpack unrecognized unsigned upgradeunderlock upon ure urgency urlencoded usercopy
-username usernsexec uutil uxg v252 v3 v5 values vd verb verifications vfat vfio via virbr virt virtio virtiofsd vmbr vmbr0 vmbr9
-vme vmids vmstate vncproxy vncshell vnn vol volid votequorum wave waves we webhooks weekends wicked wiki wl worker world writers
-wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zz
+itw ivshmem iwl ixgbe java jenkins jobid kcur keepsmachineoutofservice keepsnodeinhamaintenance keptback kmg kmod knet ko ksta
+kthreadd kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft lib2to3 lib32 libc libceph libjvm libphp8
+libproxmox libpve librados library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo listchanges
+listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes listvalues listvmids lms loading locale locales
+lockd lockedby lockup logical logrotate lookup lowest lpfc lr lrwxr lv lvm2 lxcfs lzo lzop macros main malformed manpage mask math
+maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions menuentry minimal
+misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu
+multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout nextsync nfs4 nic nmw nn
+noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion oops
+opcode openpgp openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs packagems pae pam parallel
+parameters parts pattern pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver placements
+planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll poweroff preconditions
+preconfigure preferred prefixlen prefsrc preview printindextargets printpackagelist printsummary printuris privilege processed
+processor processors profile properly protection protectsrestartingosds protocol provider proxies prunes prunings pse pstart
+pushes pve2c pveapitoken pvenode pxe python3 pyzfs qede qemu0 qla qsd quota r0 radeon rados randomizeddelayusec rank ranks rcu
+rdmsr rdwr realm rec reconnect recordcommand recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs
+relatime releasechangedpattern remapped remedy remount remov removal removepackage removepackages renms reoffice reply reshape
+resolver resolving reswan resync retrieving revalidation rewolf rgw rip ro round rpi rpool rs rsync rt rtnetlink rtw runautoclean
+runclean rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr rwxrwxrwt rwxsstt san sas sata savevm scanning
+schema scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary selecting selection seq serror setupcon sfc
+sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3 smp snapshotting snapstate snaptrim snd
+snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm stablenodes standbys startall
+startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient sum supportend survey svn
+swap swaptotal swtpm sym synchronize syncs syncsource synctarget t64 talloc tap tasklist tc tcon tcons tcp6 tdata tdb
+temporarychanges tentacle termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit timezone timing ting tofixed
+tpmstate tpmstate0 traceback transaction transmit triggered tsc tun tx ucg uck udm udr ugw umount unauthorized unavail unconn
+uncorrect undersized unified unifises uninitialized unique unmet unpack unrecognized unsigned upgradeunderlock upon ure urgency
+urlencoded usercopy username usernsexec uutil uxg v252 v3 v5 values vd verb verifications vfat vfio via virbr virt virtio
+virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum wave waves we webhooks weekends wicked
+wiki wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zz
 `;
