@@ -157,81 +157,81 @@ holder holds home home-assistant-os homedir hook hook-result hook.ended hook.fai
 host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests
 hostshell hour hours household.yaml how hp hrs http httprequesterror https hugepages hung hup i i386 i915 id id_ed25519 id_like
 id_net_name identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
-images.filter implicit import imported impossible in in-flight in-use inactive inactiveexittimestamp include includes incompatible
-incomplete inconsistent index index+1 indexes indextargets indirect info information information_source informational ingrub
-ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inst install
-installation installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery
-installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes
-internal internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate
-invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested is_running iscertain iscsi
-iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it item items iterations its
-itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled
-journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeps keepsrunning kept
-kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial
-kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value
-kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keyout keyring keyrings keys
-keyusage kib kill killed killer killmode kind kmgt know known known_hosts knownvalue knows kubernetes-drain kvm64 l label lack
-lacks lang languages large large_omap_objects larger largest last last-check last-copy last-start.json lasted lasting lasts late
-later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes lead_days lead_node leads least leave leaves
-leaving left left-to-ha leftover leftovers legacy length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod
-libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms
-limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent
-line line.trim lines lines.indexof lines.slice linger link linked links linstor linux linux-image linux-image-amd64 list
-list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels
-listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration live-migration-capable ll
-lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot
-loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm local_network localhost localnet locate lock
-lock-before-boot lock.lost lockdown locked locks lockwait log log-read logfiles logged logger logging login loginctl logins
-loglevelmax logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost
-lost-after-command lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lt lu lvextend lvm lvmthin lvremove
-lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac
-machine machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid
-maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make
-makecache makes makestep making man manage managed management manager manager_status managers manages manual manually manualnode
-many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto
-mark-decided marked marks masked master match matchall matched matches matching matters max max-protected-backups max-time max_mds
-max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum mdd mds
-mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable
-member members membership memory memory_reserve_percent memorybytes memtotal menu merge mess message message_id messages meta
-metadata method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might
-migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration migrations milliseconds min min_mon_release
-min_size mindepth mins minute minutes mirror mirrors misplaced missed missing missing.has missingfacterror mistaken mistyped mkdir
-mkfifo mktemp mmin mode model models modify module modules moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down
-mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts
-mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath multipathd must muted mv my n name
-name-server named namei namely nameopt names namescves narrowed-hook nas ne nearly necessary need needed needed_kib needrestart
-needrestart-ver needs needs-operator needs-repair needsrestart negative neighbour neither nesting net net_id net_setup_link
-netstat network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel new_kernel
-new_kernel_series_days new_vmid newer newest newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime
-nfc nfs nfs-kernel-server nginx nhost no no-active-run no-all-versions no-answer no-block no-checks no-group-separator no-header
-no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-release-info no-remove no-return no-space
-no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale
-nobackfill nobody nocanonicalize node node-affinity node-health node-id node-maintenance node.done node.drained node.js
-node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port
-nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive noout
-nor norebalance norecover normal normally noscrub nosnaptrim nosuffix not not-after not-allowed-nodes not-approved not-back
-not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-redundant
-not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification
-notifications notify notime notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port
-npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nvidia nvidia-vgpu
-nvme nvmeof o o+rx o0 object object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od
-odd of off off-node offer offered offers offline offline-migration offset often ok ok-to-stop old old-kernel
-old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure
-on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only only-upgrade onto oom open
-open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating
-operation operations operator opt option optional options options.get or order ordered orderly org.freedesktop.systemd1
-org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down
-osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages
-others otherwise ours out out-data out-of-support out-truncated outage outcome outdated outform outlet outlets output
-output-fields output-format outside outstanding over overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service
-ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256 pacific package package-versions packages packages.added pacman
-page paid panic parameter parent parse parsed parselineafter part partial partially partition partitions partitions.length partly
-parts pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password patch patchable patched
-patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused pauseerror pauserd pauses
-pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per period periodic perl
-permanently permission permissions persists personalities pg_availability pg_database pg_degraded pg_lsclusters
-pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php
-php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin
+images.filter implicit import imported impossible in in-flight in-progress in-use inactive inactiveexittimestamp include includes
+incompatible incomplete inconsistent index index+1 indexes indextargets indirect info information information_source informational
+ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inst
+install installation installed installed.find installed.includes installed.known installed.value installed_version
+installedpackagesquery installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface
+interfaces interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory
+inventory.json investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested
+is_running iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it
+item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
+journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages
+keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned kernel-series
+kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins
+kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid
+keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt know known known_hosts knownvalue knows
+kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check last-copy
+last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes
+lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets level levels
+lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
+limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
+limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links
+linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files
+list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
+live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub
+loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local
+local-lvm local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read
+logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look looks
+loop loopback lose loses loses-quorum lost lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked
+lrm_status ls lsblk lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json machines.name.host made
+madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode maintenance-off
+maintenance-on maintenance.deadline major majority make makecache makes makestep making man manage managed management manager
+manager_status managers manages manual manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources
+mapping mappings maps mariadb mariadb-server mark mark-auto mark-decided marked marks masked master match matchall matched matches
+matching matters max max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may
+may-restart mayhaveendedearlier mb md5 md5sum mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean
+means meant meantime meanwhile media meet memavailable member members membership memory memory_reserve_percent memorybytes
+memtotal menu merge mess message message_id messages meta metadata method metrics metrics.json mgr mgr_down mgr_module_dependency
+mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating
+migration migrations milliseconds min min_mon_release min_size mindepth mins minute minutes mirror mirrors misplaced missed
+missing missing.has missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules moment mon
+mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount
+mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart
+multipath multipathd must muted mv my n name name-server named namei namely nameopt names namescves narrowed-hook nas ne nearly
+necessary need needed needed_kib needrestart needrestart-ver needs needs-operator needs-repair needsrestart negative neighbour
+neither nesting net net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates
+neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newest newkey newly next next-boot next-run
+next-schedule next_entry nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run no-all-versions no-answer
+no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum
+no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump
+no_signame no_version noauto noautoscale nobackfill nobody nocanonicalize node node-affinity node-health node-id node-maintenance
+node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch
+nodes.node.reboot nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback
+none nonemptylines noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim nosuffix not not-after
+not-allowed-nodes not-approved not-back not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted
+not-now not-quorate not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report
+notice notieragent notification notifications notify notime notmounted noup nouveau now npm npm.ca_file npm.certificate
+npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null
+number numbered numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 object object_misplaced object_unfound observation observed
+obstacle obstacles occur occurrence octopus od odd of off off-node offer offered offers offline offline-migration offset often ok
+ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on
+on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only
+only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf
+opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered orderly
+org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down osd_filestore
+osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other
+other-cause other-packages others otherwise ours out out-data out-of-support out-truncated outage outcome outdated outform outlet
+outlets output output-fields output-format outside outstanding over overfill overlap overloaded overrides overrun overtaken
+ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256 pacific package package-versions packages
+packages.added pacman page paid panic parameter parent parse parsed parselineafter part partial partially partition partitions
+partitions.length partly parts pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password
+patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused
+pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per
+period periodic perl permanently permission permissions persists personalities pg_availability pg_database pg_degraded
+pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased
+php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin
 pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned
 pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
 plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm podman podman-restart.service point
@@ -336,25 +336,26 @@ unit-log unitfilestate units unix unknown unknown-package unknownvalue unless un
 unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces
 unprivileged unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill
 unsafe unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until until-acting until-resumed
-untold untried unusable unused unverified up up-again up-to-date update update-app update-command update-grub update-initramfs
-update-state update-trials update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline upgrade.failed
-upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us
-usable usage usb usb-storage usb.cfg use use-pty used usedbyrefreservation user users userspacetimestampmonotonic uses using usr
-usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable
-variables vcpus ve vendor venv venv-user verbose verification verified verify verifying version version_codename version_id
-versions veth vga vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor
-vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos
-vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall
-waiting waits wake-at wake-server want wanted wantedby wants warn warned warning warning..warning warnings warns was watch
-watchdog watched watching way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weeks went
-went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who
-whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node
-with-local-disks with-new-pkgs with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld
-withheldcommand withhold within without without-effect word words words.push work work-left work-remaining work.postponed worked
-working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote www x
-x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
-xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool
-zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
+untilms untold untried unusable unused unverified up up-again up-to-date update update-app update-command update-grub
+update-initramfs update-state update-trials update-trials.json updatecerts updatecommand updated updates upgrade upgrade.deadline
+upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate
+urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation user users
+userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size
+valid validated value vanished var variable variables vcpus ve vendor venv venv-user verbose verification verified verify
+verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs virtual visibility visible
+vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote
+votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzmigrate vzshutdown vzstart vztmpl w wait
+wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned
+warning warning..warning warnings warns was watch watchdog watched watching way wc wd web web-interface web.listen-address webhook
+webserviceerror wed wednesday week weekly weeks went went-down were what when when-needed when-rebooting whenever where whereas
+whether which whichever while white_check_mark who whole whose why why-not wildcards will winding-down window window.closed
+windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with-sizes with_components
+withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words
+words.push work work-left work-remaining work.postponed worked working workloads works worse would writable write write-code-cache
+write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
+x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs
+zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols
+zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -364,81 +365,81 @@ alertmanager aliases all allowed allowedDevices alone also answered answers appl
 archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart atUptimeMs attempts authorization automatic
 available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupJobs backupListings backups
 badKernel balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun betweenBootsMs
-binaries blockDevices blockingAlerts boot bootFindings bootId bootOnce bootSpace booted boots boundBytes boundFrom bridges brief
-broken brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call called can canaries canary cannotMove
-capacity cause ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check
-checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf cluster clusterName
-code codename command comment companions component components condition config configKey configured configuredLinks configuredName
-content contentType controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts cpuModel cpuType
-createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsOfMs day days deactivateProxlb deadlineKeys
-deadlines decided decision declaredShared degradedPools dependants describeRemedy description destination detail device devices
-differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained drainedNode
-drainedSinceMs dueAtMs dueRestart during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities error errorMs
-errors event everyS evidence exactly except excludedNodes excludesPaths executable exhausted exitCode expected expectedKernel
-expectedVotes expires exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests failedOn
-failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file fileSystem fileSystems
-files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsUp followsUpdates
-forbiddenTargets freeBytes freeze from fromMinute gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid
-guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
-hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages
-hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand
-headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks
-hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited
-injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly
-isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade
-isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFolder isHealing isIn isInstalledByHand
-isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle
-isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPreparing isProtected isQemuRolledBack isRecovering
-isRegex isRejectedInstall isRemainingWork isRequestQueued isReserved isRestartDue isRollback isRoutine isShutdownScheduled
-isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed
-isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs
-keepsPin keepsRunning keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin
-kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs
-lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead
-leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit lines linkMbit links listed listedAtMs
-listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode
-lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice
-mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted
-mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode
-migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model
-module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named names
-namesCves naturallySorted nearlyFull needRestart needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer
-newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled
-notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot
-onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin
-osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
-overrides ownNode owner package packageManager packages partitions passedKernel passedRunPausedAtMs passes password patched
-patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages
-permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns
-plannedWork plugin policy pool pools port ports postponed precheck precondition present preventsSuccess priorities probes problem
-problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes
-queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs
-rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removals replaces
-replacesRejected replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName
-restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer
-resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run
-runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule
-schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served
-server serverLocations serverTasks servers service services set settings settled severity sha256 share shared shares
-shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults
-size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp
-snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start
-startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped
-stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState subject subjects subscribed suite
-summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template
-temporaryChanges text thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart
-title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn
-turns type typeCount uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes
-unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes
-unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
-unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
-updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
-usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
-voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
-watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
-withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootSpace booted boots boundBytes boundFrom
+bridges brief broken brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call called can canaries canary
+cannotMove capacity cause ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId
+check checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf cluster
+clusterName code codename command comment companions component components condition config configKey configured configuredLinks
+configuredName content contentType controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts
+cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsOfMs day days deactivateProxlb
+deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description destination detail
+device devices differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained
+drainedNode drainedSinceMs dueAtMs dueRestart during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities
+error errorMs errors event everyS evidence exactly except excludedNodes excludesPaths executable exhausted exitCode expected
+expectedKernel expectedVotes expires exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests
+failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file fileSystem
+fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsUp
+followsUpdates forbiddenTargets freeBytes freeze from fromMinute fromMs gate gateway gid givenUp gone groupFlags grub guest
+guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver
+handover hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec
+hasMessages hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
+hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot
+home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect
+indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway
+isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart
+isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing
+isIn isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed
+isNode isObstacle isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPlanned isPreparing isProtected
+isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isReserved isRestartDue isRetry isRollback
+isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect
+isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows
+isWithdrawn job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes
+kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks
+lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs
+lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
+lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs
+lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers
+manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups
+maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory memoryBytes
+metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles
+missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable
+mutedChecks name nameServers named names namesCves naturallySorted nearlyFull needRestart needed neededDisks needs needsReason
+needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits
+nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices
+oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns
+opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory
+outdatedServices output outstanding overrides ownNode owner package packageManager packages partitions passedKernel
+passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses
+peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan
+planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present
+preventsSuccess priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy
+purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError
+reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
+rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
+refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
+remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
+requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts
+restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes
+root routes row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel
+safe sampled scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector
+selectors sentTo seq series served server serverLocations serverTasks servers service services set settings settled severity
+sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs
+sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips
+skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs
+staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status
+stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState
+subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
+takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
+timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
+trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
+unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
+unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
+unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
+unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
+uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions
+vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
+waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
+whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
