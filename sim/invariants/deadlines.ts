@@ -60,17 +60,18 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
     const restarts = { reboot: osdStarts, canary: unlocks, 'machines:start-guests': guestStarts }[planned.kind as string] ?? [];
     const sinceMs = Math.max(openedMs, ...restarts.map((entry) => entry.atMs));
     const rejoins = facts.filter((fact) => fact.event.type === 'node.rejoined' && fact.atMs >= sinceMs && fact.atMs <= atMs).length;
-    // The wait for a guest's lock has its own limit, provided that the run has announced it.
-    const hasAwaitedLock = journal.some(
+    // The wait for a guest's lock or for a repository has its own limit, provided that the run has announced it.
+    const hasAnnouncedWait = journal.some(
       ({ event, atMs: warnedMs }) =>
         warnedMs >= sinceMs &&
         warnedMs <= atMs &&
         event.type === 'warned' &&
         event.subject === planned.node &&
-        event.headline.includes('has locked the guest'),
+        (event.headline.includes('has locked the guest') ||
+          (/(refresh|fetch)$/.test(planned.kind) && event.headline.includes('its repositories to answer'))),
     );
     const allowedMs =
-      (hasAwaitedLock ? config.deadlines.drain * 60_000 : 0) +
+      (hasAnnouncedWait ? config.deadlines.drain * 60_000 : 0) +
       getStepTimeoutAndRetryLimits(getStepHandler(planned, patchRunStages).traits, config).deadlineMs +
       slackMs +
       (['rejoin', 'restart-ceph', 'start-osds'].includes(planned.kind) ? getStartupDelaysMs(world, rejoins) : 0);
@@ -130,6 +131,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
         if (what !== undefined) return what;
         break;
       }
+      case 'work.postponed':
       case 'run.paused': {
         const what = [...open.keys()].map((step) => findLateness(step, atMs)).find((text) => text !== undefined);
         if (what !== undefined) return what;

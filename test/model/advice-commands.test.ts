@@ -142,7 +142,7 @@ function listRejectedWords(command: Command, [word, ...rest]: readonly string[],
 test('proxroll accepts each of its own commands that a run has advised', () => {
   const program = buildCliProgram(new CliSession({ version: '0' } as CliEnvironment));
   const commands = distinct(loggedAdvice.flatMap(listAdviceCommands)).filter((command) => command.startsWith('proxroll '));
-  assert.deepEqual(listRejectedWords(program, ['resume', '--now', 'continues']), ['continues']);
+  assert.deepEqual(listRejectedWords(program, ['pause', '--after-node', 'continues']), ['continues']);
   assert.deepEqual(
     commands.filter((command) => listRejectedWords(program, command.split(' ').slice(1)).length > 0),
     [],

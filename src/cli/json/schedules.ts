@@ -10,6 +10,7 @@ import type {
 import { approvalRecord } from './audit.ts';
 import { findings } from './findings.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import type { Postponement } from '../../model/run/pause.ts';
 
 export const scheduleNameField = [optional(text), 'The named schedule whose settings the run uses.'] as const;
 
@@ -20,6 +21,13 @@ const unpatchedMachine = object<UnpatchedMachine>({
   preventsSuccess: [boolean, 'False for an ordinary cause, such as a hold or a stopped guest.'],
 });
 
+const postponement = object<Postponement>({
+  code: [text, 'The code of the obstacle, for `proxroll explain`.'],
+  headline: [text, 'What has failed.'],
+  evidence: [text, 'What was observed.'],
+  advice: [text, 'What to do if it lasts.'],
+});
+
 const lastRun = object<LastScheduleRun>({
   run: [text, "The run's id."],
   outcome: [
@@ -28,6 +36,7 @@ const lastRun = object<LastScheduleRun>({
   ],
   atMs: [number, 'When its last event happened.'],
   hadNothingToDo: [flag, 'True if every machine was up to date.'],
+  postponed: [optional(postponement), 'The obstacle at which it has ended.'],
   unpatched: [optional(list(unpatchedMachine)), 'The machines that still have work after it.'],
 });
 

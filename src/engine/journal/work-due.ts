@@ -19,7 +19,7 @@ export function leavesWorkDue(state: RunState): boolean {
 function hasDisruptedInVain({ postponed, guests, haActions, nodesDone }: RunState): boolean {
   const turnBeganMs = nodesDone.filter(({ stage }) => stage === undefined).at(-1)?.atMs ?? 0;
   const restartsMs = [
-    ...guests.flatMap(({ how, startedAtMs }) => (how === 'live' ? [] : startedAtMs)),
+    ...guests.flatMap(({ how, startedAtMs }) => (how === 'live-migration' || how === 'disk-migration' ? [] : startedAtMs)),
     ...haActions.flatMap(({ restarted, atMs }) => (restarted === true ? atMs : [])),
   ];
   return postponed?.code !== 'check.blocked' && restartsMs.some((atMs) => atMs > turnBeganMs);

@@ -15,6 +15,7 @@ import { findBrokenRepositories, type BrokenRepositories } from '../../clients/a
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { canNodeDoWithout } from './node-repositories.ts';
+import { isRepositoryOutage } from '../../clients/apt/outages.ts';
 
 export interface ListRefreshResult {
   /** A finding for each machine whose lists could not be refreshed. */
@@ -68,13 +69,14 @@ function describeRefreshFailure(
   severity: Finding['severity'],
   result: QueryResult<RefreshFailure | undefined>,
 ): readonly Finding[] {
-  const failure = result.known ? result.value : { evidence: result.why, passes: true, isTolerated: false };
+  const failure = result.known ? result.value : { evidence: result.why, passes: true, isTolerated: false, isOutage: false };
   if (failure === undefined) return [];
   return [
     {
       check: 'packages',
       severity: failure.passes || failure.isTolerated === true ? 'warning' : severity,
       subject: on.name,
+      ...(failure.isOutage ? { passes: true } : {}),
       headline: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
       evidence: failure.evidence,
       advice: `to see the error, run this on ${on.name}: ${refresh.join(' ')}`,
@@ -91,6 +93,7 @@ interface RefreshFailure {
   readonly evidence: string;
   /** True if another process holds the lock. */
   readonly passes: boolean;
+  readonly isOutage: boolean;
   readonly broken: BrokenRepositories | undefined;
   /** True if the machine can be patched without its broken repositories. */
   readonly isTolerated?: boolean;
@@ -126,6 +129,7 @@ function packageListRefreshQuery(argv: Argv): Query<RefreshFailure | undefined> 
       return {
         evidence: findFailureCauseInLog(log),
         passes: classifyAptFailure(answer).kind === 'locked',
+        isOutage: isRepositoryOutage(log),
         broken: findBrokenRepositories(log),
       };
     },

@@ -126,8 +126,11 @@ async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<
       await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings, schedule);
       options.onWait?.(verdict.findings, verdict.remainingMs);
     }
-    // A problem that was found during planning can only be rechecked by refreshing all package lists, so the longest interval is used.
-    const intervalMs = observation.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
+    // A problem that was found during planning can only be rechecked by refreshing all package lists, so the interval is longer.
+    const intervalMs =
+      observation.plan === undefined
+        ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs)
+        : Math.max(maxPollMs, Math.round((clock.elapsed() - startMs) / 3));
     return { waitingFor: reasons, afterMs: Math.min(verdict.remainingMs, intervalMs), onTimeout: () => cancelled };
   };
   // The admission gate sets the time limit. A pause request also cancels the wait, because no run exists yet that could be paused.

@@ -133,6 +133,7 @@ function summarizeRun(state: RunState): LastScheduleRun {
     run: state.run,
     outcome: getRunOutcome(state),
     atMs: state.lastAtMs,
+    ...omitUndefined({ postponed: isRunOver(state) ? state.postponed : undefined }),
     ...(hadNothingToDo(state) ? { hadNothingToDo: true } : {}),
     ...(unpatched.length === 0 ? {} : { unpatched }),
   };

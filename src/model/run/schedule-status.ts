@@ -3,6 +3,7 @@ import { formatList } from '../text/format.ts';
 import type { ApprovalRecord } from './audit.ts';
 import type { Finding } from './finding.ts';
 import type { RunOutcome } from './outcome.ts';
+import type { Postponement } from './pause.ts';
 
 export interface ScheduleStatus {
   readonly name: string;
@@ -41,6 +42,8 @@ export interface LastScheduleRun {
   /** The time of its last event. */
   readonly atMs: number;
   readonly hadNothingToDo?: true;
+  /** The obstacle at which it has ended. */
+  readonly postponed?: Postponement;
   /** This is missing if it would be empty, or if the run has not reached its end. */
   readonly unpatched?: readonly UnpatchedMachine[];
 }

@@ -16,7 +16,16 @@ import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isSkipReported, isTurnReported } from './repeated-problems.ts';
 
 export interface ScheduleProblem {
-  readonly kind: 'held up' | 'not started' | 'waiting' | 'no window' | 'will not start' | 'stale' | 'not patched' | 'left out';
+  readonly kind:
+    | 'held up'
+    | 'not started'
+    | 'postponed'
+    | 'waiting'
+    | 'no window'
+    | 'will not start'
+    | 'stale'
+    | 'not patched'
+    | 'left out';
   readonly text: string;
   readonly advice: string;
 }
@@ -56,6 +65,8 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
   const problems: ScheduleProblem[] = [];
   if (heldUpBy !== undefined)
     problems.push({ kind: 'held up', text: `no run starts during ${describeHoldingRun(heldUpBy)}`, advice: getHoldUpAdvice(heldUpBy) });
+  if (lastRun?.postponed !== undefined && notStarted === undefined)
+    problems.push({ kind: 'postponed', text: lastRun.postponed.headline, advice: lastRun.postponed.advice });
   if (notStarted !== undefined) {
     const { state, atMs, findings } = notStarted;
     const [first, ...more] = findings;

@@ -36,6 +36,16 @@ test('after an outage of the whole window, the guests are patched the next night
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
 
+test('an approved plan also waits for an outage to end', async () => {
+  const { world, until, type } = await installUnattended({}, 'timer: approved-plans');
+  assert.equal((await type('approve --yes --schedule monthly')).exit, 0);
+  setInternet(world, 'down');
+  await until(10, '04:20');
+  setInternet(world, 'up');
+  await until(10);
+  assert.equal(world.node('pve2').runningKernel, newKernel);
+});
+
 test('a run that a person starts still pauses at a failed download', async () => {
   const { world, type, program } = await installUnattended();
   program.onRunEvent = (event) => void (event.type === 'plan.made' && setInternet(world, 'down'));
