@@ -212,8 +212,9 @@ test('exits 3 from resume when the timer run that it resumes has lost its approv
   pauseOnceBegun();
   service.startsInBackground();
   await passTime(service, 5 * minuteMs);
-  await service.calls(['pause', '--no-follow']);
-  assert.equal(await service.ends(), 4);
+  await service.calls(['pause']);
+  await service.ends();
+  assert.equal((await readStatus(service)).phase, 'paused');
   await passTime(service, 150 * minuteMs);
   await service.calls(['approve', '--withdraw']);
   service.startedByTimer = false;
