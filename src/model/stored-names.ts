@@ -100,6 +100,7 @@ const eventLayout = {
   plan: planLayout,
   ...pause,
   postponed: finding,
+  limit: { ...finding, stuckGuests: { method: true } },
   findings: finding,
   accepted: finding,
   after: postRunCheck,

@@ -119,7 +119,8 @@ export function buildUpcomingRunNotification(
       ...buildFacts([['blocked by', advice], order], []),
     };
   }
-  if (approval === undefined) return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', ...buildFacts([order], []) };
+  const severity = limits.length === 0 ? 'info' : 'warning';
+  if (approval === undefined) return { ...base, severity, outcome: `planned for ${what}`, text: '', ...buildFacts([order], []) };
   const { approval: approvedPlan, difference } = approval;
   const approved =
     approvedPlan === undefined
@@ -128,7 +129,7 @@ export function buildUpcomingRunNotification(
   if (approvedPlan !== undefined && difference === undefined)
     return {
       ...base,
-      severity: losesSecurityUpdate(plan) ? 'warning' : 'info',
+      severity: losesSecurityUpdate(plan) ? 'warning' : severity,
       outcome: `approved for ${what}`,
       text: `This plan was ${approved}.`,
       ...buildFacts([], []),

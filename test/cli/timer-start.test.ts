@@ -213,7 +213,7 @@ test('exits 3 from resume when the timer run that it resumes has lost its approv
   service.startsInBackground();
   await passTime(service, 5 * minuteMs);
   await service.calls(['pause']);
-  await service.ends();
+  assert.equal(await service.ends(), 0);
   assert.equal((await readStatus(service)).phase, 'paused');
   await passTime(service, 150 * minuteMs);
   await service.calls(['approve', '--withdraw']);

@@ -6,6 +6,7 @@ import { readRun } from '../../src/engine/journal/stored-runs.ts';
 import { leavesWorkDue } from '../../src/engine/journal/work-due.ts';
 import { readOpenProblems } from '../../src/engine/records/record-store.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
+import { installUnattended } from '../engine/schedules/unattended-site.ts';
 
 const dayMs = 24 * 60 * 60_000;
 const fix = { name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-1+deb13u1' };
@@ -153,4 +154,18 @@ test('waits four weeks if the VM that has ignored its shutdown must stop last', 
   assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
   program.world.guest(101).shutdownMs = undefined;
   assert.deepEqual(await fireTimer(program, 21), { ...caughtUp, stopped: [110, 101] });
+});
+
+test('makes up for a skipped reboot in the next window, under the same approval', async () => {
+  const { world, program, until, type } = await installUnattended({
+    nodes: { pve1: {}, pve2: due, pve3: {} },
+    guests: { 101: { name: 'db', on: 'pve2', lock: 'backup' } },
+  });
+  program.config += 'timer: approved-plans\n';
+  await type('approve --yes --schedule monthly');
+  await until(10);
+  assert.deepEqual([hasFix(program, 'pve2'), world.node('pve2').runningKernel], [true, '6.14.11-4-pve']);
+  world.guest(101).lock = undefined;
+  await until(17);
+  assert.equal(world.node('pve2').runningKernel, '6.14.11-9-pve', program.log);
 });

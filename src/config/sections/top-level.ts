@@ -20,7 +20,7 @@ import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
-import type { WithNodeLimits } from '../../model/run/node-limit.ts';
+import type { NodeLimit } from '../../model/run/node-limit.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -317,8 +317,10 @@ type WithRunPurpose = {
   readonly rollback?: Rollback;
   /** What other runs have reserved while they are paused. */
   readonly reservations?: readonly Reservation[];
+  /** The work on nodes that a run of the timer leaves out. */
+  readonly nodeLimits?: readonly NodeLimit[];
   /** The named schedule whose settings have been applied. */
   readonly runSchedule?: RunSchedule;
 };
 
-export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose & WithNodeLimits;
+export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose;

@@ -125,7 +125,7 @@ export interface HaAction extends GuestIdentity {
   readonly step?: StepId;
 }
 
-interface Warning extends Omit<RunEventPayload<'warned'>, 'takesBack'> {
+interface Warning extends Omit<RunEventPayload<'warned'>, 'takesBack' | 'limit'> {
   readonly atMs: number;
 }
 

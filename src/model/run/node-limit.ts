@@ -20,7 +20,7 @@ export interface NodeLimit {
   readonly stuckGuests?: FailedDrain['guests'];
 }
 
-export interface WithNodeLimits {
+interface WithNodeLimits {
   /** A later limit of a node is stricter than an earlier one. */
   readonly nodeLimits?: readonly NodeLimit[];
 }

@@ -13,6 +13,7 @@ test('explains every check, pause and exit code, each with a single meaning', as
     'approval',
     'rollback',
     'schedule',
+    'skipped-work',
     ...preflightChecks.map(([word]) => word),
     ...Object.keys(releaseCheckExplanations),
     ...pauseCodes,
