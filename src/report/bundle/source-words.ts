@@ -21,9 +21,9 @@ export const sourceWords: string = `
 /etc/pve/user.cfg /etc/resolv.conf /etc/runlevels/boot /etc/runlevels/default /etc/runlevels/sysinit /etc/ssh/ssh_known_hosts
 /etc/subscription /etc/supervisor /etc/sysctl.conf /etc/sysctl.conf.dpkg-bak /etc/sysctl.d /etc/sysctl.d/99-local.conf
 /etc/systemd/network /etc/systemd/system /etc/systemd/system/sockets.target.wants /etc/vzdump.conf /etc/yum.repos.d /feature /g
-/gm /ha-on /has /home /i.exec /i.test /issue /journal.jsonl /key.pem /kills.json /late-damage.json /lib/systemd/system /log
-/lost-journal /lrm_status /lxc /maintenance-off /message /metrics /migrate /mnt/data/proxroll-update /mnt/pve /nginx
-/nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent /nowayout /nvme /open /opt /opt/app
+/gm /ha-on /has /home /i.exec /i.test /issue /journal.jsonl /key.pem /kills.json /late-damage.json /lib/modules
+/lib/systemd/system /log /lost-journal /lrm_status /lxc /maintenance-off /message /metrics /migrate /mnt/data/proxroll-update
+/mnt/pve /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent /nowayout /nvme /open /opt /opt/app
 /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /plan /proc /proc/1/stat /proc/cpuinfo /proc/drbd /proc/mdstat
 /proc/meminfo /proc/modules /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix /proc/self /proc/self/fd/3 /proc/self/fd/4
 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats /proc/sys/kernel/bootloader_type
@@ -35,13 +35,14 @@ export const sourceWords: string = `
 /status/datastore-usage /storage /sys /sys/block/sd /sys/bus/pci/devices/0000 /sys/class/net /sys/class/watchdog/watchdog0
 /sys/devices/virtual/nvme-fabrics/ctl /sys/firmware/efi/efivars /sys/kernel/kexec_loaded /sys/kernel/security/lockdown /sys/module
 /systemd/system /tasks /tmp /tmp/proxroll-apt-trial.xxxxxxxx /tokens /upgrade /upload /usr /usr/bin /usr/bin/midclt /usr/bin/node
-/usr/bin/pmgconfig /usr/bin/proxroll /usr/bin/pveversion /usr/bin/unattended-upgrade /usr/bin/update /usr/lib/systemd/system
-/usr/lib/sysusers.d/proxroll.conf /usr/local /usr/local/bin /usr/local/bin/proxroll /usr/local/lib/python3.11
-/usr/local/lib/python3.11/dist-packages /usr/local/lib/systemd/network /usr/local/sbin /usr/sbin /usr/sbin/omv-salt
-/usr/sbin/proxmox-backup-manager /usr/sbin/qemu-ga /usr/sbin/sendmail /usr/share/bash-completion/completions/proxroll
-/usr/share/distro-info /usr/share/doc/proxroll/examples/config.yaml /usr/share/doc/proxroll/examples/household.yaml
-/usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js /usr/share/keyrings/proxmox-archive-keyring.gpg /usr/share/kvm
-/usr/share/man/man5/proxroll-config.5.gz /usr/share/man/man8/proxroll.8.gz /usr/share/proxroll /usr/share/proxroll/schemas
+/usr/bin/pmgconfig /usr/bin/proxroll /usr/bin/pveversion /usr/bin/unattended-upgrade /usr/bin/update /usr/lib/modules
+/usr/lib/systemd/system /usr/lib/sysusers.d/proxroll.conf /usr/local /usr/local/bin /usr/local/bin/proxroll
+/usr/local/lib/python3.11 /usr/local/lib/python3.11/dist-packages /usr/local/lib/systemd/network /usr/local/sbin /usr/sbin
+/usr/sbin/omv-salt /usr/sbin/proxmox-backup-manager /usr/sbin/qemu-ga /usr/sbin/sendmail
+/usr/share/bash-completion/completions/proxroll /usr/share/distro-info /usr/share/doc/proxroll/examples/config.yaml
+/usr/share/doc/proxroll/examples/household.yaml /usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js
+/usr/share/keyrings/proxmox-archive-keyring.gpg /usr/share/kvm /usr/share/man/man5/proxroll-config.5.gz
+/usr/share/man/man8/proxroll.8.gz /usr/share/perl5/pve/storage/custom /usr/share/proxroll /usr/share/proxroll/schemas
 /usr/share/proxroll/update /usr/share/pve-docs/proxroll.html /usr/share/pve-manager/js/pvemanagerlib.js /usr/share/zoneinfo
 /usr/share/zsh/vendor-completions/_proxroll /v1/health /var /var/backups/apt-sources /var/cache /var/cache/apt
 /var/cache/apt/archives /var/cache/apt/proxroll-changelog.xxxxxx /var/lib /var/lib/apt /var/lib/apt/lists
@@ -374,72 +375,73 @@ configuredName content contentType controller copied_disks_gib copy copying coro
 cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsOfMs day days deactivateProxlb
 deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description destination detail
 device devices differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit draft drained
-drainedNode drainedSinceMs dueAtMs dueRestart during effect end endedAtMs endedByRestart ending enrolled entries equalPriorities
-error errorMs errors event everyS evidence exactly except excludedNodes excludesPaths executable exhausted exitCode expected
-expectedKernel expectedVotes expires exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests
-failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file fileSystem
-fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsUp
-followsUpdates forbiddenTargets freeBytes freeze from fromMinute fromMs gate gateway gid givenUp gone groupFlags grub guest
-guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver
-handover hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec
-hasMessages hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
-hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot
-home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect
-indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway
-isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart
-isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing
-isIn isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed
-isNode isObstacle isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPlanned isPreparing isProtected
-isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isReserved isRestartDue isRetry isRollback
-isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect
-isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows
-isWithdrawn job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes
-kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks
-lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs
-lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
-lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs
-lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers
-manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups
-maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory memoryBytes
-metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles
-missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable
-mutedChecks name nameServers named names namesCves naturallySorted nearlyFull needRestart needed neededDisks needs needsReason
-needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits
-nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices
-oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns
-opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory
-outdatedServices output outstanding overrides ownNode owner package packageManager packages partitions passedKernel
-passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses
-peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan
-planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present
-preventsSuccess priorities probes problem problems process processors program protectedGuests proxies proxlb proxpatch pulledInBy
-purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError
-reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
-rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed
-refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
-remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated repositories request requested
-requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts
-restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes
-root routes row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel
-safe sampled scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector
-selectors sentTo seq series served server serverLocations serverTasks servers service services set settings settled severity
-sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs
-sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips
-skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs
-staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status
-stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState
-subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
-timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
-trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
-unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
-unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
-unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
-unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
-uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions
-vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
-waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
-whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors effect end endedAtMs endedByRestart ending enrolled entries
+equalPriorities error errorMs errors event everyS evidence exactly except excludedNodes excludesPaths executable exhausted
+exitCode expected expectedKernel expectedVotes expires exporter exposureMs externalFailure facts failback failed failedElsewhere
+failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults fetchBytes file
+fileSystem fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags
+followsUp followsUpdates forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs gate gateway gid givenUp gone
+groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan
+hadNothingToDo handedOver handover hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks
+hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted
+hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history
+hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete
+index indirect indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is
+isActive isAway isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled
+isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing
+isFinal isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention
+isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPlanned
+isPreparing isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isReserved
+isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal
+isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed
+isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning
+kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label
+labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
+lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval
+leftMinutes leftOut leftovers level limit lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded
+loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made
+maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master
+masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means
+members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
+missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
+moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
+needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs
+noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note
+notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
+onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out
+outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager
+packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause
+paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
+pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
+postponed precheck precondition present preventsSuccess priorities probes problem problems process processors program
+protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate
+quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
+rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges
+redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions
+rejections rejects release remainingDays remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas
+replicated repositories request requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft
+restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
+rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running runningKernel
+runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security
+securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks
+servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS
+shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason
+skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare
+sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs
+startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages
+stranded strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff
+system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold through
+timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
+topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended
+uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units
+unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests
+unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive
+unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials
+updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v
+value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor
+waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled
+what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening
+wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
