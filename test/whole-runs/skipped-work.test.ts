@@ -167,5 +167,5 @@ test('makes up for a skipped reboot in the next window, under the same approval'
   assert.deepEqual([hasFix(program, 'pve2'), world.node('pve2').runningKernel], [true, '6.14.11-4-pve']);
   world.guest(101).lock = undefined;
   await until(17);
-  assert.equal(world.node('pve2').runningKernel, '6.14.11-9-pve', program.log);
+  assert.equal(world.node('pve2').runningKernel, '6.14.11-9-pve');
 });

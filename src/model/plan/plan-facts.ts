@@ -32,6 +32,7 @@ import { describeTargets } from './targets.ts';
 import { getDrainScope } from './drain-scope.ts';
 import { translateLegacyNodePlans } from './legacy-node-plans.ts';
 import { describeRunSchedule } from '../run/run-schedule.ts';
+import { listPendingKernels } from '../cluster/kernel-waits.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */
@@ -247,7 +248,15 @@ export function listChangedPlanDetails(before: Plan, after: Plan, acceptsOtherUp
     ({ about, data: [tag], followsUpdates }) =>
       machines.has(about) && detailTags.includes(tag) && !(acceptsOtherUpdates && followsUpdates === true),
   );
-  return listMissingFacts(details, listPlanFacts(before), 'new');
+  // An attempt that had to skip a node's reboot has already installed the kernel of the first plan.
+  const isPlannedKernel = ({ about, data: [tag, kernel] }: PlanFact): boolean =>
+    tag === 'kernel' &&
+    before.nodePlans.some(({ node, set }) => node === about && listPendingKernels(set.changes).includes(String(kernel)));
+  return listMissingFacts(
+    details.filter((fact) => !isPlannedKernel(fact)),
+    listPlanFacts(before),
+    'new',
+  );
 }
 
 const detailTags: readonly unknown[] = [
