@@ -12,8 +12,8 @@ const calendarWords = 'mon tue wed thu fri sat sun jan feb mar apr may jun jul a
 
 /** No parser needs these keys and values, but they make the output readable. */
 const toolWords = `
-  bios cicustom cipassword citype ciupgrade ciuser cpulimit cpuunits dri exitstatus iothread l26 mailto monhost mountpoint ovmf qdisc scsihw
-  searchdomain smbios1 snaptime sparse sshkeys vcpus vmgenid`;
+  bios cicustom cipassword citype ciupgrade ciuser cpulimit cpuunits dri exitstatus iothread l26 mailto mapper monhost mountpoint ovmf qdisc
+  scsihw searchdomain smbios1 snaptime sparse sshkeys vcpus vmgenid`;
 
 const publicShapes: readonly RegExp[] = [
   /^\d+(ms|min|[smhdz]|[kmgtp]i?b?)?$/,
