@@ -15,7 +15,6 @@ import { countStartsToCompare, explainRejectedTimeZone, findScheduledStartIssues
 import type { Config } from '../config/schema.ts';
 import { defaultConfigFile } from '../config/source.ts';
 import { getConfiguredWindowStatus } from '../engine/safety/time-left.ts';
-import { omitUndefined } from '../model/omit-undefined.ts';
 import { knownValue, unknownValue, type QueryResult } from '../model/query-result.ts';
 import { parseSchedule, toCalendarExpressions, type TimerState } from '../model/time/schedule.ts';
 import { CalendarRejectedError } from '../ports/timer.ts';

@@ -157,3 +157,14 @@ test('the approval covers what a postponed run has left of its plan', async () =
   assert.deepEqual([await site.fire('04-12 04:00'), site.isPatched, site.wakeTime], [0, true, undefined], site.program.log.slice(-1500));
   assert.equal(site.messages.at(-1)?.severity, 'info');
 });
+
+test('without a window, a run that has skipped all its work keeps its approval for the next start', async () => {
+  const site = await TimerSite.make(`schedule: first sunday 04:00\nguests: { policy: shutdown, patch: { 110: wiki } }\n${approved}`, {
+    ...cluster,
+    guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { services: ['wiki.service'] } } },
+  });
+  await site.type('approve --yes');
+  block(site);
+  await site.fire('04-05 04:00');
+  assert.match(await site.type('status'), /last run: 2026-04-05 .* approval: plan/);
+});

@@ -131,3 +131,11 @@ test('sets the wake timer only for a time in the future, and only while the time
   writeFileSync(join(root, 'run/proxroll-wake.timer'), '');
   assert.equal(end('exited', '4').stdout, 'systemctl stop proxroll-wake.timer\n');
 });
+
+test('the hourly check has the service started once for a lost start', (t) => {
+  const { root } = createNode(t);
+  for (const file of ['run/proxroll.timer', 'state/wake-at', 'state/lost-start']) writeFileSync(join(root, file), '');
+  const env = { PATH: `${root}/bin:/usr/bin:/bin` };
+  const check = (): string => spawnSync('arm-wake-timer', ['--if-lost'], { env, encoding: 'utf8' }).stdout;
+  assert.deepEqual([check(), check()], ['systemctl restart --no-block proxroll-queue.timer\n', '']);
+});

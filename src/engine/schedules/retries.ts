@@ -7,9 +7,9 @@
 import { findSchedule, type Schedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
-import { listStartsMs } from '../../model/time/schedule-times.ts';
+import { findNextStartMs, listStartsMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { isRunOver } from '../journal/run-state.ts';
+import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
 import { leavesWorkDue } from '../journal/work-due.ts';
 import { readApprovalFile } from '../planning/approval-file.ts';
@@ -92,7 +92,13 @@ async function judgeLaterRuns(store: StateStore, schedule: Schedule, triedAtMs: 
   if (state === undefined || state.lastAtMs <= triedAtMs || state.refused !== undefined)
     return { kind: 'due', triedAtMs, restoresApproval: false };
   if (!leavesWorkDue(state)) return { kind: 'settled' };
-  // One node that is always skipped must not keep the schedule's later starts to the versions of an old approval.
-  const restoresApproval = state.phase !== 'finished' || findRetryMs(schedule, state.lastAtMs) !== undefined;
-  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval };
+  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval: keepsApproval(schedule, state) };
+}
+
+/** A node that is always skipped must not keep the schedule's later starts to old versions, so that approval ends with the last retry. */
+function keepsApproval(schedule: Schedule, { phase, nodesDone, lastAtMs }: RunState): boolean {
+  if (phase !== 'finished' || findRetryMs(schedule, lastAtMs) !== undefined) return true;
+  const nextStartMs = findNextStartMs(schedule.times, schedule.config.time_zone, lastAtMs) ?? lastAtMs;
+  const hasRetries = findRetryMs(schedule, nextStartMs) !== undefined;
+  return !hasRetries && nodesDone.length === 0;
 }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listRuns } from '../../../src/engine/journal/stored-runs.ts';
 import { saveLastStartAttempt } from '../../../src/engine/lifecycle/last-start.ts';
 import { readScheduleQueue, type QueuedStart, type ScheduleQueue } from '../../../src/engine/schedules/queue.ts';
 import {
