@@ -3,7 +3,8 @@ import { getPauseCodeProperties, type PauseCode, type PauseReason } from '../mod
 import { isReportedAsStopping, type TemporaryChange } from '../model/run/temporary-change.ts';
 
 export interface InterruptedRun {
-  readonly isStartedByTimer: boolean;
+  /** True if the timer has started the run, and no person has resumed it since. */
+  readonly isUnattended: boolean;
   /** The nodes whose upgrade or reboot has begun. */
   readonly changedNodes: readonly string[];
   /** Those of them that have not been seen to work since, or on which a guest has failed to start. */
@@ -18,7 +19,7 @@ export interface InterruptedRun {
 export function mayPostponeRun(code: PauseCode, { suspects = [] }: PauseReason, run: InterruptedRun): boolean {
   const involved = [...run.changedNodes, ...run.temporaryChanges.flatMap(listNodesOfChange)];
   return (
-    run.isStartedByTimer &&
+    run.isUnattended &&
     getPauseCodeProperties(code).isObstacle === true &&
     run.unverifiedNodes.length === 0 &&
     !(run.awaitsReview && run.changedNodes.length > 0) &&

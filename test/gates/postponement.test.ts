@@ -4,7 +4,7 @@ import { mayPostponeRun, type InterruptedRun } from '../../src/gates/postponemen
 import type { PauseCode } from '../../src/model/run/pause.ts';
 
 const run: InterruptedRun = {
-  isStartedByTimer: true,
+  isUnattended: true,
   changedNodes: [],
   unverifiedNodes: [],
   temporaryChanges: [],
@@ -14,7 +14,7 @@ const run: InterruptedRun = {
 const guest = { vmid: 101, guest: 'qemu', title: 'vm 101 (web)' } as const;
 const cases: readonly (readonly [string, PauseCode, Partial<InterruptedRun>, boolean])[] = [
   ['an untouched node that is down', 'check.blocked', { changedNodes: ['pve2'] }, true],
-  ['an obstacle, if a person has started it', 'refresh.failed', { isStartedByTimer: false }, false],
+  ['an obstacle, if a person has started it', 'refresh.failed', { isUnattended: false }, false],
   ['a failed upgrade', 'upgrade.failed', {}, false],
   ['a request', 'asked', {}, false],
   ['a closed window', 'window.closed', {}, false],

@@ -6,7 +6,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { advice, flag, list, named, number, numbers, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
 import { machineTitle } from './machines.ts';
 
-const explanationFields: Fields<Pick<Finding, 'headline' | 'evidence' | 'advice'>> = {
+export const explanationFields: Fields<Pick<Finding, 'headline' | 'evidence' | 'advice'>> = {
   headline: [text, 'What is wrong, in one line.', { formerly: 'what' }],
   evidence: [text, 'What proxroll observed. It may be empty.', { formerly: 'seen' }],
   advice: [advice, 'What to do next. It may be empty.', { formerly: 'next' }],

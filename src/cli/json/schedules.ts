@@ -8,7 +8,7 @@ import type {
   UnpatchedMachine,
 } from '../../model/run/schedule-status.ts';
 import { approvalRecord } from './audit.ts';
-import { findings } from './findings.ts';
+import { explanationFields, findings } from './findings.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import type { Postponement } from '../../model/run/pause.ts';
 
@@ -23,9 +23,7 @@ const unpatchedMachine = object<UnpatchedMachine>({
 
 const postponement = object<Postponement>({
   code: [text, 'The code of the obstacle, for `proxroll explain`.'],
-  headline: [text, 'What has failed.'],
-  evidence: [text, 'What was observed.'],
-  advice: [text, 'What to do if it lasts.'],
+  ...explanationFields,
 });
 
 const lastRun = object<LastScheduleRun>({

@@ -133,6 +133,7 @@ function reduceEvent(
         ...resumed,
         phase: 'running',
         ...(resumed.patchedMeanwhile && forgetOutdatedBaselines(state, resumed.patchedMeanwhile)),
+        ...(state.trigger === 'timer' && accepted !== undefined ? { isResumedByPerson: event.resumedByTimer !== true } : {}),
         resumes: state.resumes + 1,
         warnings: listLastingWarnings(state),
         resumedAtMs: at,

@@ -38,6 +38,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly waitedForWindow?: true;
   /** Set if other runs or a refresh went on during a pause. It lists the machines whose earlier turn another run has followed. */
   readonly patchedMeanwhile?: readonly string[];
+  /** True if a person, and not the timer, has ended the last pause. */
+  readonly isResumedByPerson?: boolean;
   /** True if the timer has resumed the run at least once. */
   readonly resumedByTimer?: true;
   /** The time at which a drain run reported its node as safe to work on. It stays set after `proxroll undrain`. */

@@ -6,6 +6,8 @@ import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 
 /** Returns true if the run has ended short of its work, for a cause that may pass. */
 export function leavesWorkDue(state: RunState): boolean {
+  // A retry of such a schedule would reboot the same nodes again in every window.
+  if (state.rebootOnly === 'all' && state.nodesDone.some(({ rebooted }) => rebooted)) return false;
   if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return true;

@@ -24,7 +24,7 @@ export async function postponeIfHarmless(pause: PauseError, context: RunContext)
   return context.state().postponed ?? pause;
 }
 
-/** Returns true if the timer has started the run, and nothing suggests that the run has damaged anything. */
+/** Returns true if nobody attends the run, and nothing suggests that the run has damaged anything. */
 function isHarmless(pause: PauseError, context: RunContext): boolean {
   const before = context.state();
   // The code may show that the interrupted step has changed nothing.
@@ -33,7 +33,7 @@ function isHarmless(pause: PauseError, context: RunContext): boolean {
   const hasRefusedGuest = (node: string): boolean =>
     state.guests.some(({ how, to, targetError }) => how === 'start' && to === node && targetError !== undefined);
   return mayPostponeRun(pause.code, pause.reason, {
-    isStartedByTimer: state.trigger === 'timer' && state.handover === undefined,
+    isUnattended: state.trigger === 'timer' && state.isResumedByPerson !== true && state.handover === undefined,
     changedNodes,
     unverifiedNodes: [...listUnverifiedNodes(state), ...changedNodes.filter(hasRefusedGuest)],
     temporaryChanges: state.temporaryChanges,
