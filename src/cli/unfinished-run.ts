@@ -107,7 +107,7 @@ const resumeOrCancelHint = 'continue it: proxroll resume, or cancel it: proxroll
 export async function findBlockingRun(
   actions: CliActions,
   schedule?: string,
-  by: RunTrigger['kind'] = 'operator',
+  by: RunTrigger['kind'] | 'drain' = 'operator',
 ): Promise<BlockingRun | undefined> {
   let state: RunState | undefined;
   try {
@@ -118,8 +118,8 @@ export async function findBlockingRun(
     const advice = 'to see which temporary changes remain and how to undo them, run: proxroll status';
     return { finding: { ...lockFindingFields, severity: 'unknown', headline, evidence: error.detail, advice }, exit: Exit.blocked };
   }
-  if (state !== undefined && canBePassed(state) && !(await actions.isServiceActive()))
-    state = listUnfinished(await actions.readRuns()).find((run) => actions.isHeldUpBy(run, schedule, by));
+  if (state !== undefined && (schedule !== undefined || by === 'drain') && canBePassed(state) && !(await actions.isServiceActive()))
+    state = listUnfinished(await actions.readRuns()).find((run) => actions.isHeldUpBy(run, schedule, by === 'timer' ? by : 'operator'));
   if (state === undefined) return undefined;
   const toBlockingRun = (exit: ExitCode, headline: string, evidence: string, advice: string): BlockingRun => {
     return {

@@ -122,6 +122,8 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
   const shown = markIfInterrupted(state, isRebootingLocally);
   if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown));
   else if (!isRebootingLocally) session.print(`\n${formatRunStatus(shown, state.lastAtMs, session.textOptions())}`);
+  if (state.phase === 'abandoned' && state.pausedRuns !== undefined)
+    session.printNotice(`This has not ended run ${state.pausedRuns.join(', ')}, which had paused before; see: proxroll status`);
   if (state.phase === 'abandoned' && state.postponed !== undefined) return getPostponedRunExitCode(state);
   if (state.phase === 'paused' || (state.phase === 'abandoned' && state.temporaryChanges.length > 0)) return Exit.paused;
   if (state.refused !== undefined) {

@@ -652,7 +652,7 @@ test('resume starts the service only when no process is executing the run', asyn
   assert.deepEqual(
     [free.asked, carried.asked],
     [
-      ['isServiceActive', 'readRuns', 'startService {"nodes":[]}', 'followRun'],
+      ['isServiceActive', 'readRuns', 'startService {"nodes":[],"run":"20261122-0400-3fa9"}', 'followRun'],
       ['isServiceActive', 'readRuns', 'followRun'],
     ],
   );

@@ -50,7 +50,7 @@ async function drain(session: CliSession, node: string, { accept, reason, ifNeed
   session.setRunScope(omitUndefined({ accept }));
   session.setNodeToDrain(node);
   const actions = await session.connect();
-  const blockingRun = await findBlockingRun(actions);
+  const blockingRun = await findBlockingRun(actions, undefined, 'drain');
   if (ifNeeded && hasDrained(blockingRun, node) && !(await actions.isServiceActive()))
     return confirmStillDrained(session, actions, node, blockingRun.state, json === true);
   refuseIfRunIsUnfinished(session, node, blockingRun, json === true);
@@ -61,7 +61,7 @@ async function drain(session: CliSession, node: string, { accept, reason, ifNeed
   if (asks && !(await session.confirm(`Drain ${node}?`)))
     throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
   // Starting the service would resume a run that has paused while the prompt was open.
-  refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions), json === true);
+  refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions, undefined, 'drain'), json === true);
   await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(planned.plan) } : {}) });
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true, true);
   // Watching also ends without an error after Ctrl-C or a cancellation, and neither makes the node safe to work on.

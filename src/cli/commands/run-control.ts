@@ -4,7 +4,7 @@ import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts'
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
-import { findCurrentRun, findRequestedRun, listUnfinished } from '../unfinished-run.ts';
+import { findCurrentRun, findRequestedRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { wrapAdvice } from '../../report/terminal/text-layout.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
@@ -117,10 +117,6 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
   }
   if (shouldFollow) {
     session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
-    for (const other of listUnfinished(await actions.readRuns()).filter(
-      ({ phase, cancelling }) => phase === 'paused' && cancelling === undefined,
-    ))
-      session.printNotice(`Run ${other.run} is still unfinished: proxroll status`);
   } else if (json) session.printJson(cancellingOutput, { cancelling: true });
   else session.print('The run is being cancelled. Watch it with: proxroll status --follow');
 }

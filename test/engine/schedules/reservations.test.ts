@@ -95,7 +95,7 @@ test('a cancellation reaches only the run that it means', async () => {
   await until(11, '03:00');
   await program.clock.pass(15_000);
   assert.equal((await type(`cancel ${paused}`)).exit, 5);
-  assert.match((await type('cancel')).output, new RegExp(`Run ${paused} is still unfinished`));
+  assert.match((await type('cancel')).output, new RegExp(`This has not ended run ${paused}`));
   await until(12);
   assert.equal((await type('status')).exit, 4);
   assert.match((await type('cancel 1999')).output, new RegExp(`give one of: ${paused}`));
