@@ -236,6 +236,12 @@ export const proofCatalog = {
     ],
     cost: { minutes: 3 },
   },
+  outages: {
+    usage: 'DEB [--previous DEB]',
+    summary: 'an unattended week in which the repository is away twice, and a node stays broken for three nights',
+    variants: [['trixie']],
+    cost: { minutes: 15, cores: 0.25 },
+  },
   hooks: {
     usage: 'DEB',
     summary: "real hooks across the local node's reboot, including ones that hang, flood their output or leave children",

@@ -157,6 +157,7 @@ async function downloadProofDependencies(
     case 'package-upgrade':
     case 'drained-upgrade':
     case 'calendar':
+    case 'outages':
     case 'schedules':
       await access(previous ?? (await buildPreviousReleasePackage()));
       break;

@@ -43,6 +43,7 @@ import { proveApprovedVersions } from '../approved-versions/prove.ts';
 import { proveCalendar } from '../schedules/prove-calendar.ts';
 import { proveSchedules } from '../schedules/prove.ts';
 import { proveNights } from '../patching/nights.ts';
+import { proveOutages } from '../schedules/prove-outages.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
@@ -81,6 +82,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   alertmanager: proveAlertmanager,
   hooks: proveHooks,
   calendar: proveCalendar,
+  outages: proveOutages,
   schedules: proveSchedules,
   rehearse: proveRehearsal,
 };

@@ -1,4 +1,4 @@
-/** A single node whose wall clock a proof can move. The machine's own clock is never changed. */
+/** The node that runs proxroll, in a cluster whose wall clocks a proof can move. The machine's own clock is never changed. */
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,14 @@ import { parseJournalLines, readRunJournals } from '../verification/journal.ts';
 
 const library = '/usr/local/lib/clock-offset.so';
 const mailFile = '/var/log/lab-mail';
-const busyUnits = 'proxroll.service proxroll-queue.timer proxroll-schedule.service proxroll-inventory.service';
+const busyUnits = 'proxroll.service proxroll-wake.service proxroll-queue.timer proxroll-schedule.service proxroll-inventory.service';
+const nextYear = new Date().getUTCFullYear() + 1;
+
+/** Returns a date relative to the first Sunday of a month. */
+export function getDateInNextYear(month: number, daysLater = 0): string {
+  const firstSunday = 1 + ((7 - new Date(Date.UTC(nextYear, month - 1, 1)).getUTCDay()) % 7);
+  return new Date(Date.UTC(nextYear, month - 1, firstSunday + daysLater)).toISOString().slice(0, 10);
+}
 
 export class CalendarNode {
   #offsetS = 0;
@@ -20,8 +27,10 @@ export class CalendarNode {
   constructor(private readonly cluster: LabCluster) {}
 
   async prepare(): Promise<void> {
-    await run(['cc', '-shared', '-fPIC', '-o', this.#toPath(library), fileURLToPath(new URL('clock-offset.c', import.meta.url))]);
-    await writeFile(this.#toPath('/etc/ld.so.preload'), `${library}\n`);
+    for (const { host } of this.cluster.nodes) {
+ await run(['cc', '-shared', '-fPIC', '-o', join(host.root, library), fileURLToPath(new URL('clock-offset.c', import.meta.url))]);
+    await writeFile(join(host.root, 'etc/ld.so.preload'), `${library}\n`);
+}
     await writeFile(this.#toPath('/usr/sbin/sendmail'), `#!/bin/sh\ncat >>${mailFile}\n`, { mode: 0o755 });
     await writeFile(this.#toPath(mailFile), '');
     // Each move of the clock would start these.
@@ -55,6 +64,7 @@ export class CalendarNode {
     const atS = Number(await this.type(`date +%s -d '${time}'`));
     this.#offsetS = atS - (skipsStarts ? stretchMarginSeconds(15) : 6) - Math.floor(Date.now() / 1000);
     const move = `echo ${this.#offsetS} >/etc/lab-clock-offset; systemctl daemon-reexec`;
+    for (const { address } of this.cluster.nodes.slice(1)) await this.cluster.ssh.run(address, move);
     await runAsOperatorOrThrow(this.cluster, skipsStarts ? `systemctl stop proxroll.timer; ${move}; systemctl start proxroll.timer` : move);
     await pollUntil(time, 60_000, () => Promise.resolve(Date.now() / 1000 + this.#offsetS > atS + 2 || undefined));
     await this.waitUntilIdle();
@@ -63,7 +73,7 @@ export class CalendarNode {
   /** @param condition - A shell command that must succeed too. */
   async waitUntilIdle(condition = 'true'): Promise<void> {
     const script = `for i in 1 2; do sleep 0.5; systemctl is-active ${busyUnits}; done; test ! -e /var/lib/proxroll/unfinished && ${condition}`;
-    await pollUntil('an idle service', 240_000, async () => {
+    await pollUntil('an idle service', 600_000, async () => {
       const { exitCode, stdout } = await this.cluster.ssh.try(getFirstNodeAddress(this.cluster), script);
       return (exitCode === 0 && !/^(de)?activ/m.test(stdout)) || undefined;
     });

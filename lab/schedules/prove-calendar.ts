@@ -13,11 +13,10 @@ import { chooseNewerPackage } from '../packages/proxroll-repository.ts';
 import { buildPreviousReleasePackage } from '../previous-release.ts';
 import { formatVerdicts, printHeading, printSection } from '../verification/report.ts';
 import { createVerdict, findMissingText, type Verdict } from '../verification/verdict.ts';
-import { CalendarNode } from './calendar-node.ts';
+import { CalendarNode, getDateInNextYear } from './calendar-node.ts';
 
 type Expect = (requirement: string, text: string, pattern: RegExp) => void;
 
-const year = new Date().getUTCFullYear() + 1;
 /** A run pauses while this file exists. */
 const obstacle = '/etc/lab-obstacle';
 const hooks = { obstacle: { for: 'run', before: ['/usr/bin/test', '!', '-e', obstacle] } };
@@ -57,18 +56,12 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
   return verdicts;
 }
 
-/** Returns a date relative to the first Sunday of a month in the next year. */
-function getDate(month: number, daysLater = 0): string {
-  const firstSunday = 1 + ((7 - new Date(Date.UTC(year, month - 1, 1)).getUTCDay()) % 7);
-  return new Date(Date.UTC(year, month - 1, firstSunday + daysLater)).toISOString().slice(0, 10);
-}
-
 /** Too little of its window is left when the monthly run begins. */
 async function verifyUpgrade(node: CalendarNode, deb: string, expect: Expect): Promise<void> {
   const monthly = { schedule: 'first sunday 04:00', windows: 'sun 03:00-04:10', stages: ['nodes'], timer: 'approved-plans' };
   await node.saveConfig({ hooks, schedules: { light: createLightSchedule('first sunday 04:00, mon 04:00'), monthly } });
   await node.type(`systemctl enable --now proxroll.timer; proxroll approve --yes --schedule monthly; touch ${obstacle}`);
-  await node.passTime(`${getDate(1)} 04:00`);
+  await node.passTime(`${getDateInNextYear(1)} 04:00`);
   await node.install(deb);
   expect(
     'an upgrade keeps the queued start and the approval',
@@ -85,8 +78,8 @@ async function verifyUpgrade(node: CalendarNode, deb: string, expect: Expect): P
 }
 
 async function verifyOverrun(node: CalendarNode, expect: Expect): Promise<void> {
-  const opening = `${getDate(1, 7)} 03:00`;
-  await node.passTime(`${getDate(1, 1)} 04:00`, false);
+  const opening = `${getDateInNextYear(1, 7)} 03:00`;
+  await node.passTime(`${getDateInNextYear(1, 1)} 04:00`, false);
   expect('another schedule passes the run that waits', await node.takeRunEvents(), /^light began, light finished$/);
   expect('status names the next window', await node.type('proxroll status'), new RegExp(`next window, on Sun ${opening}`));
   const bootId = (await node.type('cat /proc/sys/kernel/random/boot_id')).trim();
@@ -98,16 +91,16 @@ async function verifyOverrun(node: CalendarNode, expect: Expect): Promise<void> 
 
 async function verifyVancouver(node: CalendarNode, expect: Expect): Promise<void> {
   await node.type(
-    `ln -sf /usr/share/zoneinfo/America/Vancouver /etc/localtime; date -d ${getDate(2)} +%z; node -p 'new Date("${getDate(2)}").toString()'`,
+    `ln -sf /usr/share/zoneinfo/America/Vancouver /etc/localtime; date -d ${getDateInNextYear(2)} +%z; node -p 'new Date("${getDateInNextYear(2)}").toString()'`,
   );
   const weekly = { schedule: 'sun 04:00', windows: 'sun 04:00-08:00', stages: ['nodes'] };
   await node.saveConfig({ hooks, schedules: { light: createLightSchedule('mon 03:00, 2nd sun 04:00'), weekly } });
-  await node.passTime(`${getDate(2)} 04:00`);
+  await node.passTime(`${getDateInNextYear(2)} 04:00`);
   expect("Sunday's schedule runs in its window in Vancouver", await node.takeRunEvents(), /^weekly began, weekly finished$/);
-  await node.passTime(`${getDate(2, 1)} 03:00`, false);
+  await node.passTime(`${getDateInNextYear(2, 1)} 03:00`, false);
   expect("Monday's schedule runs on Monday", await node.takeRunEvents(), /^light began, light finished$/);
   await node.type(`touch ${obstacle}`);
-  await node.passTime(`${getDate(2, 7)} 04:00`, false);
+  await node.passTime(`${getDateInNextYear(2, 7)} 04:00`, false);
   expect('cancel names the waiting start', await node.type(`rm ${obstacle}; proxroll cancel`), /schedule weekly was due on Sun \S+ 04:00/);
   await node.waitUntilIdle();
   expect('that start does not run', await node.takeRunEvents(), /^light began, light paused, light abandoned$/);
@@ -122,11 +115,11 @@ async function verifyDaylightSaving(node: CalendarNode, expect: Expect): Promise
   await node.takeMail();
   const alarms: string[] = [];
   for (const [requirement, time, skipsStarts, pattern] of [
-    ['the start after the skipped hour runs', `${getDate(4, -7)} 01:00`, true, /^late began, late finished$/],
-    ['the skipped start does not', `${getDate(4, -7)} 01:30`, false, /^$/],
-    ['a start in the repeated hour runs', `${getDate(11, -7)} 00:30`, true, /^early began, early finished$/],
-    ['it is not repeated', `${getDate(11, -7)} 01:30`, false, /^$/],
-    ['the start after that hour runs', `${getDate(11, -7)} 02:00`, false, /^late began, late finished$/],
+    ['the start after the skipped hour runs', `${getDateInNextYear(4, -7)} 01:00`, true, /^late began, late finished$/],
+    ['the skipped start does not', `${getDateInNextYear(4, -7)} 01:30`, false, /^$/],
+    ['a start in the repeated hour runs', `${getDateInNextYear(11, -7)} 00:30`, true, /^early began, early finished$/],
+    ['it is not repeated', `${getDateInNextYear(11, -7)} 01:30`, false, /^$/],
+    ['the start after that hour runs', `${getDateInNextYear(11, -7)} 02:00`, false, /^late began, late finished$/],
   ] as const) {
     await node.passTime(`${time} UTC`, skipsStarts);
     expect(requirement, await node.takeRunEvents(), pattern);
@@ -142,7 +135,7 @@ async function verifyTypo(node: CalendarNode, expect: Expect): Promise<void> {
   await node.saveConfig(config);
   await node.saveConfig({ ...config, rebot: 'never' });
   expect('root gets mail when a typo is saved', await node.takeMail(), /Subject: proxroll cannot use its configuration[^]*rebot/);
-  await node.passTime(`${getDate(11)} 04:00`, false);
+  await node.passTime(`${getDateInNextYear(11)} 04:00`, false);
   expect('root gets mail about the lost start', await node.takeMail(), /Subject: proxroll.service has failed[^]*rebot/);
   await node.saveConfig(config);
   expect('status says why it was lost', await node.type('proxroll status'), /the start was missed, because the service failed.*rebot/);
