@@ -11,10 +11,21 @@ export function leavesWorkDue(state: RunState): boolean {
   if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return true;
+  if (hasEveryRefreshFailed(state)) return true;
   return listUnpatchedMachines(state).some(({ subject, preventsSuccess }) => {
     const limit = findNodeLimit(state, subject);
     return preventsSuccess && limit !== undefined && limit.isLasting !== true;
   });
+}
+
+/** Such a run has patched no machine. One machine that is cut off must not get the others patched in every window. */
+function hasEveryRefreshFailed({ waves, steps, nodesDone }: RunState): boolean {
+  const refreshes = waves.flatMap((group) => (group.wave === 'refresh' || group.wave === 'refresh-machines' ? group.steps : []));
+  return (
+    refreshes.length > 0 &&
+    refreshes.every(({ id }) => steps.get(id)?.status !== 'done') &&
+    nodesDone.every((turn) => refreshes.some(({ node }) => node === turn.node))
+  );
 }
 
 /** Only the checks show an obstacle before the drain. A retry for any other might restart the same guests in every window. */

@@ -36,6 +36,18 @@ test('after an outage of the whole window, the guests are patched the next night
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
 
+test('a schedule without nodes is also tried again in its next window after an outage', async () => {
+  const schedule = '  guests: { schedule: sun 09:00, windows: daily 09:00-11:00, stages: guests }';
+  const { world, until, publishFix, listUnfixed } = await installUnattended({ nodes: { pve1: {} } }, schedule);
+  await until(10, '08:30');
+  publishFix();
+  setInternet(world, 'down');
+  await until(11, '08:30');
+  setInternet(world, 'up');
+  await until(11);
+  assert.deepEqual(listUnfixed(), []);
+});
+
 test('an approved plan also waits for an outage to end', async () => {
   const { world, until, type } = await installUnattended({}, 'timer: approved-plans');
   assert.equal((await type('approve --yes --schedule monthly')).exit, 0);
