@@ -221,6 +221,7 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
       votes: await context.runtime.stages.nodes.readVotes(context),
     }),
   });
+  await recordUnansweredPauseRequest(pause, context);
   if (!(await isCancelRequested())) await clearControlRequest(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
   await executeRevertSteps(
@@ -232,6 +233,15 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   if (!(await isCancelRequested())) await removeResumeMarker(context.runtime.ports.store);
   else if (!context.stop.aborted) return finishCancellation(context);
   return { kind: 'paused', state: journal.state };
+}
+
+/** A person's pause stops all schedules, even if a problem has paused the run before it read the request. */
+async function recordUnansweredPauseRequest({ code }: PauseError, context: RunContext): Promise<void> {
+  if (code === 'asked' || code === 'window.closed') return;
+  const request = await context.readControlRequest();
+  if (request !== 'pause' && request !== 'pause-between') return;
+  const by = await readPauseOrCancelRequestUser(context.runtime.ports.store);
+  await context.record({ type: 'pause.requested', ...omitUndefined({ by }) });
 }
 
 async function finishPostponement(postponed: Postponement, context: RunContext): Promise<RunExecutionResult> {

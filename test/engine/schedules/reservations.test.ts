@@ -89,6 +89,21 @@ test('pause stops the runs that would pass a paused one, until that is cancelled
   assert.ok(!listUnfixed().includes(110));
 });
 
+test('pause also stops the other runs if the step that it waits for fails', async () => {
+  const { program, world, until, publishFix, listUnfixed, listPauses } = await installUnattended({
+    nodes: { pve1: {}, pve2: { pending: [{ name: 'qemu-server', to: '9.0.30' }] }, pve3: {} },
+  });
+  const { apt } = world.node('pve2');
+  apt.failing.add('qemu-server');
+  world.log.listen(
+    ({ event }) => void (event.type === 'apt.ended' && event.exitCode !== 0 && program.disk.files.set('control', 'pause\n')),
+  );
+  await until(10);
+  publishFix();
+  await until(11);
+  assert.deepEqual([listPauses(), listUnfixed()], [['upgrade.failed'], [110]]);
+});
+
 test('a cancellation reaches only the run that it means', async () => {
   const { until, type, events, program } = await pauseAtBrokenNode();
   const [paused = ''] = events.flatMap((event) => (event.type === 'run.began' ? event.run : []));
