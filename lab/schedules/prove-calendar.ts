@@ -17,9 +17,13 @@ import { CalendarNode, getDateInNextYear } from './calendar-node.ts';
 
 type Expect = (requirement: string, text: string, pattern: RegExp) => void;
 
-/** A run pauses while this file exists. */
+/** While this file exists, a hook types `proxroll pause`. Only a person's pause makes the other schedules wait. */
 const obstacle = '/etc/lab-obstacle';
-const hooks = { obstacle: { for: 'run', before: ['/usr/bin/test', '!', '-e', obstacle] } };
+const hooks = {
+  pause: { for: 'run', before: ['/bin/sh', '-c', `test ! -e ${obstacle} || proxroll pause`] },
+  // A run without work needs something to pause before.
+  wait: { for: 'run', before: ['/usr/bin/true'] },
+};
 const createLightSchedule = (schedule: string): object => ({ schedule, stages: ['guests'] });
 
 export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
@@ -41,7 +45,7 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
   try {
     await verifyUpgrade(node, newer.deb, expect);
     expect('a downgrade warns of the unfinished run', await node.install(previousDeb), /is not finished, and release \S+ will refuse it/);
-    expect('the previous release refuses that run', await node.type('proxroll resume --now'), /has version 2/);
+    expect('the previous release refuses that run', await node.type('proxroll resume --now'), /has version 3/);
     await node.install(newer.deb);
     await verifyOverrun(node, expect);
     await verifyVancouver(node, expect);
