@@ -9,13 +9,15 @@ import { simulateDays } from '../year/simulate.ts';
 import { readYearSite, yearSiteNames } from '../year/sites.ts';
 import { judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
+import { fitsSuggestedConfig, withSuggestedConfig } from '../year/suggested-site.ts';
 
-const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--list] [--diary FILE]
+const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--suggested] [--list] [--diary FILE]
   SITE          one of ${yearSiteNames.join(', ')}
   --seed N      draw the events from this seed instead of 1
   --from DAY    install proxroll on this day instead of day 0
   --days N      stop after N days instead of at the end of the year
   --only NAME   keep only the events of this kind; may be repeated
+  --suggested   use the output of proxroll config suggest, on a home site
   --list        print the events with their days, and simulate nothing
   --diary FILE  write every event, message, service log and status to FILE
 `;
@@ -28,6 +30,7 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
     days: text,
     diary: text,
     only: { ...text, multiple: true },
+    suggested: { type: 'boolean' },
     list: { type: 'boolean' },
   } as const;
   const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
@@ -37,8 +40,13 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
   const firstDay = parseCount(values.from ?? '0');
   const days = parseCount(values.days ?? `${daysInYear - firstDay}`);
   if (name === undefined || days === 0) throw new ToolUsageError(usage);
-  const site = readYearSite(name);
-  const events = drawCalendar(site, seed).filter((event) => only?.includes(event.name) ?? true);
+  const { suggested = false } = values;
+  const written = readYearSite(name);
+  if (suggested && written.kind !== 'home') throw new ToolUsageError(usage);
+  const site = suggested ? await withSuggestedConfig(written) : written;
+  const events = drawCalendar(site, seed).filter(
+    (event) => (only?.includes(event.name) ?? true) && (!suggested || fitsSuggestedConfig(event)),
+  );
   if (values.list === true) {
     for (const event of events)
       console.log(`${formatEvent(event)}${event.nodeNight === undefined ? '' : `, aimed at night ${event.nodeNight}`}`);

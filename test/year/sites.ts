@@ -11,6 +11,11 @@ export type YearSiteName = (typeof yearSiteNames)[number];
 
 export const receiverOrigin = 'https://ntfy.example.org';
 
+export const ownerSettings = `time_zone: ${timeZone}
+receivers:
+  phone: { kind: ntfy, topic: simulated-topic-0123456789, server: '${receiverOrigin}' }
+`;
+
 export interface YearSite {
   readonly name: YearSiteName;
   readonly kind: 'home' | 'firm' | 'unconfigured';
@@ -41,10 +46,7 @@ export function isGuestPatched({ kind }: YearSite, { inside, tags = [], status }
 function readRecommendedConfig(heading: string): string {
   const [block] = readTasks('docs/recommended.md').get(heading) ?? [];
   assert.ok(block?.kind === 'config', `docs/recommended.md has no configuration under "${heading}"`);
-  return `${block.text}time_zone: ${timeZone}
-receivers:
-  phone: { kind: ntfy, topic: simulated-topic-0123456789, server: '${receiverOrigin}' }
-`;
+  return `${block.text}${ownerSettings}`;
 }
 
 /** The site's pending kernel is of another series, for which the timer waits. The kernels of the year take its place. */

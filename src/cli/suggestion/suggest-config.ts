@@ -9,7 +9,6 @@ import { isSetInConfigFile } from '../../config/source.ts';
 import { readBackupJobs } from '../../engine/planning/backup-jobs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { fallbackPolicyLine } from '../../model/guests/evacuation-method.ts';
 import type { GuestListRow } from '../../model/guests/guest.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
@@ -47,9 +46,9 @@ export async function suggestConfig(runtime: Runtime, existing: ConfigFileText):
     if (!fact.known) throw new CommandRefusedError('nothing was suggested, because the cluster cannot be read', fact.why, 'proxroll check');
   const site: SiteFacts = { cluster, config, jobs: valueOrDefault(jobs, []) };
   const profiles = await readGuestProfiles(await listGuestUpdateStatuses(runtime, cluster, []), cluster, runtime);
-  const guests = formatSection('guests', formatSection('patch', suggestAllGuests(profiles, site)));
+  const guests = formatSection('guests', [...suggestPolicy(config), ...formatSection('patch', suggestAllGuests(profiles, site))]);
   const patchesGuests = listSelectingKeys(parseWithAddition(existing, [guests])).length > 0;
-  const paragraphs = [suggestRestarts(config), suggestPolicy(config), guests, suggestSchedules(site, patchesGuests)];
+  const paragraphs = [suggestRestarts(config), guests, suggestSchedules(site, patchesGuests)];
   for (;;) {
     const suggested = parseWithAddition(existing, paragraphs);
     // What discovery reads depends on the policies.
@@ -85,7 +84,7 @@ function suggestRestarts(config: Config): Paragraph {
 
 function suggestPolicy(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['guests', 'policy', 'all']) || config.guests.policy['all'] !== undefined) return [];
-  return ['# Guests that cannot move to another node are shut down while theirs reboots.', fallbackPolicyLine];
+  return ['# Guests that cannot move to another node are shut down while theirs reboots.', 'policy: { all: migrate-or-shutdown }'];
 }
 
 /** The text begins with a line break, because the file may not end with one. */

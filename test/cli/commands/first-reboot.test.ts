@@ -54,9 +54,8 @@ test('rehearse offers a new kernel, which shows the obstacle and then the reboot
   assert.match((await program.calls(['rehearse'])).out, /nothing to do\.\nTo try the reboots too: proxroll rehearse --new-kernel\n$/);
   assert.equal((await program.calls(['rehearse', '--new-kernel'])).exit, 3);
   program.config = 'guests.policy.all: migrate-or-shutdown';
-  const { exit, out } = await program.calls(['rehearse', '--new-kernel', '--save', 'copy.yaml'], {
-    readText: () => Promise.reject(Object.assign(new Error('no file'), { code: 'ENOENT' })),
-  });
+  program.written.set('copy.yaml', '# The twin of an earlier rehearsal');
+  const { exit, out } = await program.calls(['rehearse', '--new-kernel', '--save', 'copy.yaml']);
   assert.deepEqual([exit, out.match(/while pve\d is down/g)?.length], [0, 3], out);
   assert.doesNotMatch(out, /copy differs|To try/);
   assert.match(String(program.written.get('copy.yaml')), /proxmox-kernel-6\.14\.11-5-pve-signed/);

@@ -64,6 +64,7 @@ const cases: readonly (readonly [title: string, guests: readonly GuestSpec[], co
   ['the exclusion of all guests', [ct('web')], 'guests.patch.all: false', []],
   ['a guest without a snapshot', [ct('a'), ct('b')], 'guests.patch.a: true', [group, '110: { name: a, snapshot: false, backup: false }']],
   ['a VMID without a snapshot', [ct('a'), ct('b')], 'guests.patch.110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
+  ['a policy of one guest', [ct('a')], 'guests:\n  policy:\n    a: shutdown', [group]],
   ['a list of guests', [ct('a'), ct('b')], 'guests:\n  patch:\n    - 110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
 ];
 for (const [title, guests, config, entries] of cases)
@@ -83,6 +84,16 @@ test('neither repeats nor overrides existing settings, also in an old spelling',
     out: '',
     err: 'There is nothing to add to /etc/proxroll/config.yaml.\n',
   });
+});
+
+test('deleting the guests that the suggestion names blocks nothing', async () => {
+  const pbs = ct('pbs', { files: { '/usr/sbin/proxmox-backup-manager': '' } });
+  const program = await createProgram([ct('web', { pending: [{ name: 'nano', from: '8.4-1', to: '8.4-2' }] }), ct('mariadb'), pbs]);
+  await appendSuggestion(program);
+  await program.runs();
+  for (const vmid of [111, 112]) program.world.guests.delete(program.world.guest(vmid));
+  const { exit, out } = await program.calls(['check']);
+  assert.equal(exit, 0, out);
 });
 
 test('prints nothing that would spoil the file', async () => {

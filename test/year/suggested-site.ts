@@ -1,0 +1,21 @@
+/** Gives a home site the unedited output of `proxroll config suggest` instead of the manual's configuration. */
+import assert from 'node:assert/strict';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
+import type { CalendarEvent } from './calendar.ts';
+import { hourMs } from './local-time.ts';
+import { ownerSettings, type YearSite } from './sites.ts';
+import { ownNode } from './systemd.ts';
+
+/** The backup job still runs in the evening at that time, because the judge knows only the usual window. It then moves into the runs. */
+export async function withSuggestedConfig(site: YearSite): Promise<YearSite> {
+  const backupJobs = [{ storage: site.backupJob.storage, schedule: '21:00', afterMs: 16 * hourMs }];
+  const program = await SimulatedProgram.make({ world: { ...site.world, backupJobs }, ownNode, config: ownerSettings });
+  const { exit, out, err } = await program.calls(['config', 'suggest']);
+  assert.equal(exit, 0, err);
+  return { ...site, config: `${ownerSettings}${out}` };
+}
+
+/** The suggestion has its recipes commented out. */
+export function fitsSuggestedConfig({ name }: CalendarEvent): boolean {
+  return !name.startsWith('recipe-');
+}
