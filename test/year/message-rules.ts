@@ -16,6 +16,8 @@ import { getWindowStartMs, listDays, windowMs } from './schedules.ts';
 const noticeBeginningMs = 2 * dayMs;
 /** A command that has broken its guest is tried again only after a week. */
 const noticeEndMs = 8 * dayMs;
+/** It may take the next monthly run to show that a problem has ended. */
+const resolutionMs = 36 * dayMs;
 
 /** Lists the messages that neither accompany a node night, report a rollback or a changed condition, nor are the week's one reminder. */
 export function listNoise(seen: Observations): readonly Occurrence[] {
@@ -28,7 +30,7 @@ export function listNoise(seen: Observations): readonly Occurrence[] {
     const isReminder =
       seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) || lacksApproval(seen, atMs);
     if (reason !== undefined) used.add(reason);
-    else if (isReminder && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
+    else if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
     else noise.push({ atMs, text: `${kind}, ${severity}: ${subject}` });
   }
   return noise;
@@ -58,7 +60,7 @@ function listConditionReasons(message: ReceivedMessage, { conditions }: Observat
   return conditions.flatMap((condition, index) => {
     if (!isAbout(message, condition)) return [];
     const key = condition.machine === allMachines ? `${index} ${schedule}` : `${index}`;
-    const hasEnded = isResolution && atMs >= condition.untilMs && atMs < condition.untilMs + noticeEndMs;
+    const hasEnded = isResolution && atMs >= condition.untilMs && atMs < condition.untilMs + resolutionMs;
     return [...(hasEnded ? [`end ${key}`] : []), ...(holdsAt(condition, atMs, noticeBeginningMs) ? [`beginning ${key}`] : [])];
   });
 }

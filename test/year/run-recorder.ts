@@ -8,6 +8,7 @@ import type { AgentProcessStart, OperatorRequest, RunHistory, TimedJournalEvent 
 import { listBrokenInvariants } from '../../sim/invariants/index.ts';
 import { getStepCausingEvent } from '../../sim/invariants/journal.ts';
 import { findWrittenSchedule, flattenSchedule } from '../../sim/invariants/schedule-settings.ts';
+import type { SimAptState } from '../../sim/packages/apt-state.ts';
 import { captureWorldSpec } from '../../sim/world/capture-spec.ts';
 import type { TimedWorldCommand, WorldLogEntry } from '../../sim/world/events.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -26,6 +27,8 @@ interface RecordedRun {
   readonly processes: AgentProcessStart[];
   readonly approvedPlan: Plan | undefined;
   readonly requests: OperatorRequest[];
+  /** The updates that each node had pending at the end of its turn. */
+  readonly pendingAfterTurn: Map<SimAptState, SimAptState['pending']>;
   readonly holders: Map<number, string | undefined>;
   /** The nodes that a waiting run had in HA maintenance when this one began. That run answers for them. */
   readonly maintenance: readonly string[];
@@ -85,7 +88,15 @@ export class RunRecorder {
     for (const process of run.processes) process.endedAtMs ??= atMs;
     if (!run.journal.some(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned')) return;
     this.#run = undefined;
-    this.seen.brokenInvariants.push(...listBrokenInvariants(this.#buildHistory(run, output)).map((text) => ({ atMs, text })));
+    // A run does not answer for updates that were released during a pause, after a node's turn.
+    const current = [...run.pendingAfterTurn.keys()].map((apt) => [apt, apt.pending] as const);
+    for (const [apt, earlier] of run.pendingAfterTurn)
+      apt.pending = apt.pending.filter(({ name }) => earlier.some((one) => one.name === name));
+    try {
+      this.seen.brokenInvariants.push(...listBrokenInvariants(this.#buildHistory(run, output)).map((text) => ({ atMs, text })));
+    } finally {
+      for (const [apt, pending] of current) apt.pending = pending;
+    }
   }
 
   #recordRunEvent(event: RunEvent, id: string): void {
@@ -96,6 +107,8 @@ export class RunRecorder {
     if (event.type === 'run.began' || event.type === 'run.resumed')
       this.#recordStart(run, event.type === 'run.began' ? 'began' : 'resumed');
     run.journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now(), by: ownNode, event });
+    const apt = event.type === 'node.done' ? world.findNode(event.node)?.apt : undefined;
+    if (apt !== undefined) run.pendingAfterTurn.set(apt, apt.pending);
     if (event.type === 'warned' && event.headline.includes('for the backup job')) this.seen.runsDuringBackup.add(run.id);
     if (event.type === 'step.started' && world.guests.all.some(({ lockedForBackupOf }) => lockedForBackupOf === 'user'))
       this.seen.runsDuringBackup.add(run.id);
@@ -149,6 +162,7 @@ export class RunRecorder {
       journal: [],
       processes: [],
       requests: [],
+      pendingAfterTurn: new Map(),
       holders: new Map(),
       maintenance,
       approvedPlan: this.approvedPlan,

@@ -37,8 +37,11 @@ testDays('home-cluster', 3, 6, [
   ['bad-release', '113', 5, 15],
 ]);
 
-testDays('office', 4, 10, [
-  ['guest-key-expires', '115', 4, 147],
+// The monthly run skips a node on day 10, and patches it in the next window.
+testDays('office', 5, 12, [
+  ['guest-key-expires', '115', 5, 147],
+  ['named-guest-deleted', '114', 7, 20],
+  ['refuses-migration', '106', 9, 12],
   ['bad-release-without-snapshot', '112', 11, 13],
   ['bad-release', '121', 11, 20],
 ]);

@@ -28,12 +28,7 @@ export const applicationEvents = {
   ),
   'disk-full': defineGuestEvent(isGuestPatched, { days: [2, 21] }, fillDisk),
   'slow-service': defineGuestEvent(hasService, {}, (_life, guest) => void getSystem(guest).serviceStartMs.set(getUnit(guest), 180_000)),
-  'service-disabled': defineGuestEvent(isGuestPatched, {}, (life, guest) => {
-    const system = getSystem(guest);
-    system.services = system.services.filter((unit) => unit !== 'cron.service');
-    system.enabledServices = system.enabledServices.filter((unit) => unit !== 'cron.service');
-    life.beginCondition('circumstance', guest.title, 'has its cron disabled')();
-  }),
+  'service-disabled': defineGuestEvent(isGuestPatched, { days: [8, 8], leadDays: 9 }, addServiceForAWhile),
   'agent-stops': defineGuestEvent((site, guest) => isGuestPatched(site, guest) && guest.kind !== 'lxc', { days: [2, 21] }, stopAgent),
 } satisfies Record<string, EventKind>;
 
@@ -81,6 +76,18 @@ function fillDisk(life: Life, guest: SimGuest): EndEvent {
   setFreeBytes(0);
   life.repositories.publishSecurityFix('libzstd1', [system]);
   return life.beginCondition('failure', guest.title, 'has a full disk', { preventsUpdate: [guest.title] }, () => setFreeBytes(70 * GiB));
+}
+
+/** proxroll sees the service running before the owner disables it. */
+function addServiceForAWhile(life: Life, guest: SimGuest): EndEvent {
+  const [system, unit] = [getSystem(guest), 'exim4.service'];
+  system.enabledServices = [unit, ...system.enabledServices];
+  setServiceState(system, unit, 'running');
+  return () => {
+    system.services = system.services.filter((other) => other !== unit);
+    system.enabledServices = system.enabledServices.filter((other) => other !== unit);
+    life.beginCondition('circumstance', guest.title, `has its ${unit} disabled`)();
+  };
 }
 
 function stopAgent(life: Life, guest: SimGuest): EndEvent {

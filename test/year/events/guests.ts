@@ -70,7 +70,7 @@ export const guestEvents = {
     const { name, title } = guest;
     renameGuest(life, guest);
     const correct = (): void => life.editConfig(` ${name}: {`, ` ${guest.name}: {`);
-    return life.beginCondition('obstacle', title, 'has its old name in the file', { preventsUpdate: [title], alias: name }, correct);
+    return life.beginCondition('obstacle', title, 'has its old name in the file', { alias: name }, correct);
   }),
   'named-guest-deleted': {
     listSubjects: (site) => listGuests(site, (guest) => isNamed(site, guest) && deletedGuestNames.includes(guest.name)),
