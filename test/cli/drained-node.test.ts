@@ -34,7 +34,7 @@ test('status says since when the node is drained, where its guests are, and how 
   const text = await runCommand(program, 'status', 4);
   assert.match(text, /: pve2 has been drained since 2026-03-01 04:0\d /);
   assert.match(text, / moved vm 101 \(db\) to pve[13], vm 102 \(mail\) to pve[13] /);
-  assert.match(text, /scheduled runs are suspended until pve2 is back in service next when your work is done: proxroll undrain pve2/);
+  assert.match(text, /scheduled runs patch no node until pve2 is back in service next when your work is done: proxroll undrain pve2/);
   assert.match(text, /quorum 3 votes while the drained node is up, 2 needed down ct 200 \(web\)/);
   assert.doesNotMatch(text, /action is needed|proxroll resume|by hand|up to date|one more node fails/);
 
@@ -191,7 +191,7 @@ test('reports a refused timer start on the day of the drain, and announces no ru
   const program = await createDrainedProgram();
   const messages = recordNotifications(program);
   program.nextStartMs = Date.UTC(2026, 2, 1, 22);
-  assert.match(await runCommand(program, 'notify plan'), /^No plan was sent, because scheduled runs are suspended until pve2 /);
+  assert.match(await runCommand(program, 'notify plan'), /^No plan was sent, because scheduled runs patch no node until pve2 /);
   program.startedByTimer = true;
   await program.runs();
   await program.runs();
@@ -216,7 +216,7 @@ test('treats an undrain that finds the node offline as a problem', async () => {
   const program = await createDrainedProgram();
   const messages = recordNotifications(program);
   powerOffDrainedNode(program);
-  assert.match(await runCommand(program, 'undrain pve2', 4), /Your action is needed what pve2 is offline.*scheduled runs are suspended/);
+  assert.match(await runCommand(program, 'undrain pve2', 4), /Your action is needed what pve2 is offline.*scheduled runs patch no node/);
   await passHours(program, 24);
   await runCommand(program, 'updates --refresh');
   assert.deepEqual(messages.map(summarize), [

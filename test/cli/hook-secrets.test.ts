@@ -71,9 +71,8 @@ test('an approval does not cover a hook that differs only in a secret', async ()
 test('a paused run that is bound to its plan does not run a hook whose secret has changed', async () => {
   const program = await createCluster(1);
   program.config = buildConfig({ pool: { ...buildHook().pool, for: 'run', before: ['/bin/join', '--password', 'hunter2'] } });
-  await approvePlan(program);
-  assert.equal(await program.runs(), 4, program.log);
-  program.startedByTimer = false;
+  const { digest } = JSON.parse((await program.calls(['plan', '--json'])).out) as { digest: string };
+  assert.equal(await program.runs(['run', '--service', '--plan', digest]), 4, program.log);
   program.config = buildConfig({ pool: { ...buildHook().pool, for: 'run', before: ['/bin/join', '--password', 'other'] } });
   assert.equal(await program.runs(), 4, program.log);
   assert.match(program.log, /\[plan\.moved\]/);

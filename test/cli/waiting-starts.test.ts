@@ -173,7 +173,7 @@ test('a pause reports no guest as down that it starts again, and a VM that was s
   const guests = { ...containers, 110: wiki, 140: { name: 'gaming', on: 'pve1', shutdownMs: 'never' } } as const;
   const site = await createSite('windows: sun 04:00-08:00', { nodes: { pve1: slowNode }, guests });
   const { world } = site.program;
-  await site.fireTimer('01T04:00');
+  await site.type('run --yes');
   assert.equal(site.messages.at(-1)?.code, 'drain.refused');
   assert.doesNotMatch(JSON.stringify(site.messages.at(-1)), /not running now/);
   await site.waitUntil('01T12:00');
@@ -197,11 +197,12 @@ test("status says why a start was lost, also after another schedule's run", asyn
 test('a run that waits for its window with a migrated guest lets only the schedules without nodes pass', async () => {
   const guests = { 110: wiki, 120: { name: 'web', on: 'pve2' }, 121: { name: 'db', on: 'pve2' } };
   const world = { nodes: { pve1: {}, pve2: { newKernel: slowNode.newKernel }, pve3: {} }, guests };
-  const site = await createSite(`${formatPair(', windows: sun 05:00-08:00')}\n  spare: { schedule: tue 06:00, targets: pve3 }`, world);
+  const site = await createSite(`${formatPair(', windows: sun 05:00-08:00')}\n  spare: { schedule: tue 06:00, stages: nodes }`, world);
   const { program } = site;
   program.config = program.config.replace('all: shutdown', 'all: migrate');
   program.world.guest(121).refusal = 'guest agent refuses';
-  await site.fireTimer('01T05:00');
+  await site.waitUntil('01T05:06');
+  await site.type('run --yes --schedule monthly');
   program.world.guest(121).refusal = undefined;
   await site.waitUntil('01T09:00');
   await site.type('resume');
@@ -277,7 +278,7 @@ test('the metrics show a waiting run that another has passed, until a cancellati
   await site.fireTimer('02T04:00');
   assert.match(site.program.figures.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 1$/m);
   assert.match(await site.type('metrics'), /proxroll_run_paused\{\S*\} 1/);
-  assert.match(await site.type('drain pve2 --yes'), /proxroll resume --now.*proxroll cancel/);
+  assert.match(await site.type('run pve2 --yes'), /proxroll resume --now.*proxroll cancel/);
   await site.type('cancel');
   assert.equal(site.program.disk.files.has('wake-at'), false);
   assert.match(site.program.figures.at(-1)?.text ?? '', /^proxroll_run_paused\{.*\} 0$/m);

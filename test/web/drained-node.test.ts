@@ -57,7 +57,7 @@ const allPaths = ['/', '/plan', '/runs', '/runs/20260301-0400-a601'];
 
 test('hides the drained node from an account that may not audit it', async (context) => {
   const { html, text } = await readPages(context, drained, { '/': administrator, '/nodes/pve2': noAccess }, allPaths);
-  assert.match(text, /A node is drained for maintenance .* Scheduled runs are suspended/);
+  assert.match(text, /A node is drained for maintenance .* Scheduled runs patch no node/);
   assert.doesNotMatch(html, /pve2/);
   assert.deepEqual(listActions(html), []);
 });
