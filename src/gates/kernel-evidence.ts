@@ -10,8 +10,9 @@ import { isKernelRejected, type Rejection } from '../model/packages/rejection.ts
 import { compareVersions } from '../model/packages/version.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import { findReturnToOlderKernel, getCurrentBoot } from './failed-kernels.ts';
-import { listWatchedNodes } from './watched-nodes.ts';
+import { isKernelAwaited, listWatchedNodes } from './watched-nodes.ts';
 import { advanceKernelRecord, isLasting, toKernelFailure, type KernelEvent } from './kernel-record.ts';
+import { hasRunLongEnough, isBootClean } from './proven-kernels.ts';
 
 /**
  * Returns the records in their order. A record that gains nothing is returned as it is.
@@ -43,7 +44,10 @@ export function addKernelEvidence(cluster: ClusterState, config: Config, isInRun
     const problems = watched.filter((other) => other.record === record && !isLeftToOthers).flatMap(({ verdict }) => verdict.problems);
     const lasting = problems.filter((problem) => isLasting(problem) && (areCrashesCertain || problem.area !== 'boot'));
     const excuse = cluster.bootFindings?.[record.node]?.wasShutDown === true ? [{ type: 'shut-down' } as const] : [];
-    return [...read, ...excuse, { type: 'running' }, { type: 'judged', failure: toKernelFailure(lasting) }];
+    const isClean = watched.some((other) => other.record === record && record.baseline !== undefined && isBootClean(other.verdict));
+    const isProven = isClean && hasRunLongEnough(host.facts) && isKernelAwaited(record, cluster, config);
+    const proof = isProven && bootId.known ? [{ type: 'proven', bootId: bootId.value } as const] : [];
+    return [...read, ...excuse, ...proof, { type: 'running' }, { type: 'judged', failure: toKernelFailure(lasting) }];
   };
   return listKernelRecords(cluster).map((record) => listEvents(record).reduce(advanceKernelRecord, record));
 }

@@ -25,8 +25,8 @@ export type KernelEvent =
   | { readonly type: 'shut-down' }
   /** The administrator has accepted the kernel's failure. */
   | { readonly type: 'released' }
-  /** The node has passed its turn on the kernel, or its kernel log has been read in this boot. */
-  | { readonly type: 'verified' | 'log-read'; readonly bootId: string }
+  /** The node has passed its turn on the kernel, its kernel log has been read in this boot, or this boot has worked for days. */
+  | { readonly type: 'verified' | 'log-read' | 'proven'; readonly bootId: string }
   /** The node runs the kernel, a rollback takes it back, or the node gets another one. */
   | { readonly type: 'running' | 'rolled-back' | 'superseded' };
 
@@ -37,6 +37,8 @@ export function advanceKernelRecord(record: KernelRecord, event: KernelEvent): K
       return withFailure(chooseFailure(record.failure, event.failure));
     case 'log-read':
       return withFailure(dropHarmlessErrors(record.failure, event.bootId === record.bootId));
+    case 'proven':
+      return record.provenBootId === event.bootId ? record : { ...record, provenBootId: event.bootId };
     case 'shut-down':
       return record.failure?.silentAtMs === undefined ? record : withFailure(undefined);
     case 'accepted':

@@ -11,6 +11,7 @@ import type { NodeHealthBaseline } from '../model/plan/step.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault } from '../model/query-result.ts';
 import { judgeNodeHealth } from './node-health.ts';
 import type { UnchangedNode } from './node-health/question.ts';
+import { omitEverydayFaults, omitWarningsOutsideKernelLog } from './proven-kernels.ts';
 
 /** A node that runs a recorded kernel, which other nodes do not run yet, or which has open areas. */
 export interface WatchedNode {
@@ -27,9 +28,19 @@ export const emptyBaseline: NodeHealthBaseline = { bootId: '', failedUnits: [], 
 /** @param run - The current run, if there is one. */
 export function listWatchedNodes(cluster: ClusterState, config: Config, run?: string): readonly WatchedNode[] {
   return listKernelsUnderWatch(cluster, config, run).map(({ record, node }) => {
-    const verdict = doubtWhileBooting(judgeNodeByRecord(node, record, cluster, config, run), node);
-    return { record, verdict: isKernelAwaited(record, cluster, config) ? verdict : keepOpenAreas(verdict, record) };
+    const found = doubtWhileBooting(judgeNodeByRecord(node, record, cluster, config, run), node);
+    if (!isKernelAwaited(record, cluster, config)) return { record, verdict: keepOpenAreas(found, record) };
+    const sameKernel = cluster.nodes.filter((other) => getRunningKernel(other) === record.kernel);
+    const verdict = omitEverydayFaults(found, record, sameKernel);
+    return { record, verdict: hasReachedAllNodes(record, cluster, config) ? omitWarningsOutsideKernelLog(verdict) : verdict };
   });
+}
+
+/** A node that is off counts by its record, so that its outage does not raise suspicions about the others. */
+function hasReachedAllNodes(record: KernelRecord, cluster: ClusterState, config: Config): boolean {
+  const verified = listKernelRecords(cluster).filter(({ kernel, stage }) => kernel === record.kernel && stage === 'verified');
+  const nodes = cluster.nodes.filter(({ name, host }) => host.answered || !verified.some(({ node }) => node === name));
+  return !isKernelAwaited(record, { nodes }, config);
 }
 
 export function keepOpenAreas({ problems }: NodeHealthVerdict, { openAreas = [] }: KernelRecord): NodeHealthVerdict {

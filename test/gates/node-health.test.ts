@@ -178,7 +178,7 @@ const table: readonly (readonly [description: string, change: Change, letters: s
   ['an accepted storage', { ...nfs(false, true), acceptedIds: ['pve3/storage/nfs'] }, 'aaaa'],
   ['a storage that is accepted on another node', { ...nfs(false, true), acceptedIds: ['pve2/storage/nfs'] }, 'KKKK'],
   ['a removed storage', nfs('removed', true), 'KK--'],
-  ['a NAS that is down for all nodes', nfs(false, false), 'KKww'],
+  ['a NAS that is down for all nodes', nfs(false, false), 'KKw-'],
   ['guest disks that all nodes have lost after their update', { ...nfs(false, false), unchangedNodes: [] }, 'KKKK'],
   ['a backup server that is off', { ...nfs(false, false, ['backup']), unchangedNodes: [] }, 'KKww'],
   ['a storage that a stopped guest may serve', { ...nfs(false, false), hasStoppedGuests: true }, '----'],

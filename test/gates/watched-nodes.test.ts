@@ -175,14 +175,14 @@ for (const [title, pve1, isExcused] of [
   ['a node with the same kernel', node('pve1', { facts: { kernel: kernel(current) } }), false],
   ['a node whose kernel is unknown', node('pve1', { facts: { kernel: unknownValue('timeout') } }), false],
 ] as const)
-  test(`a storage that ${title} has lost too ${isExcused ? 'is only a warning' : 'is a problem'}`, () => {
+  test(`a storage that ${title} has lost too ${isExcused ? 'does not count' : 'is a problem'}`, () => {
     const pve3 = node('pve3', { facts: { ...healthy, kernel: kernel(current) } });
     const cluster = clusterState({
       nodes: [pve1, pve3],
       storages: ['pve1', 'pve3'].map((name) => storage(name, 'nfs', { available: false })),
     });
     const { problems, warnings } = judgeNodeByRecord(pve3, { ...stored, baseline: { ...baseline, storages: ['nfs'] } }, cluster, config());
-    assert.deepEqual([problems.length, warnings.length], isExcused ? [0, 1] : [1, 0]);
+    assert.deepEqual([problems.length, warnings.length], isExcused ? [0, 0] : [1, 0]);
   });
 
 test('tells a member of the cluster from an offline and a standalone node', () => {

@@ -15,6 +15,7 @@ export function compareStorages(question: NodeHealthQuestion): readonly Differen
       const isDownEverywhere = rows.every((row) => row.storage !== storage || (row.shared && !row.available));
       // The run starts its stopped guests only after this comparison, and one of them may be the server.
       if (isDownEverywhere && question.hasStoppedGuests === true) return [];
+      if (isDownEverywhere && question.moment === 'later-run' && isUsedByUnchangedNode(storage, rows, question)) return [];
       const key = { kind: 'storage', names: [storage] } as const;
       return isVerified(question) && isDownEverywhere && isServerFault(storage, rows, question)
         ? { headline: `storage ${storage} is not available on any node`, key, weight: 'warning' }
@@ -24,9 +25,12 @@ export function compareStorages(question: NodeHealthQuestion): readonly Differen
 }
 
 /** If every node has the update, it may be what has cost them all the disks of their guests. */
-function isServerFault(storage: string, rows: readonly StorageFacts[], { unchangedNodes = [] }: NodeHealthQuestion): boolean {
-  const isLostWithoutUpdate = rows.some((row) => row.storage === storage && unchangedNodes.some(({ name }) => name === row.node));
-  return isLostWithoutUpdate || isStorageOutageUnrelatedToReboot(storage, rows);
+function isServerFault(storage: string, rows: readonly StorageFacts[], question: NodeHealthQuestion): boolean {
+  return isUsedByUnchangedNode(storage, rows, question) || isStorageOutageUnrelatedToReboot(storage, rows);
+}
+
+function isUsedByUnchangedNode(storage: string, rows: readonly StorageFacts[], { unchangedNodes = [] }: NodeHealthQuestion): boolean {
+  return rows.some((row) => row.storage === storage && unchangedNodes.some(({ name }) => name === row.node));
 }
 
 export function compareCephDaemons(question: NodeHealthQuestion): readonly Difference[] {

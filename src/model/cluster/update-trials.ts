@@ -62,6 +62,8 @@ export interface KernelRecord {
    * waits for this kernel, until it is accepted, or the node leaves it in good health.
    */
   readonly openAreas?: readonly string[] | undefined;
+  /** The last boot in which the node was seen healthy after days on this kernel. */
+  readonly provenBootId?: string | undefined;
   readonly soak?: KernelSoak | undefined;
   /** The new faults that the lead node has logged in any boot. They count against its later kernels too, until no node waits for it. */
   readonly faults?: readonly string[] | undefined;

@@ -198,7 +198,7 @@ export const pveCheckExplanations: Readonly<
     means:
       'A patched node is worse than before its update, or cannot be checked. It has lost a service, storage, pool, interface, corosync link, storage path or Ceph daemon, has logged new kernel errors, or has crashed.',
     fix: 'Repair the node. If its new kernel is the cause, run `proxroll rollback NODE`. To continue with the node as it is, accept the finding with `--accept`.',
-    more: 'The run that has patched the node pauses before the next one. Afterwards this is a warning until every node runs that kernel, and `failed-kernel` blocks the runs that would install it. After that run, a single crash or a failed unit outside Proxmox VE only warns, and a stopped service or something that you have removed does not count. A crash is any end of a boot that did not go through systemd, unless a node on another kernel went down too. Crashes and kernel faults stay on record after a reboot. A shared storage that the unpatched nodes have lost too is only a warning.',
+    more: 'The run that has patched the node pauses before the next one. Afterwards this is a warning until every node runs that kernel, and `failed-kernel` blocks the runs that would install it. After that run, a single crash or a failed unit outside Proxmox VE only warns, and a stopped service or something that you have removed does not count. A crash is any end of a boot that did not go through systemd, unless a node on another kernel went down too. Crashes and kernel faults stay on record after a reboot. A shared storage that the unpatched nodes have lost too does not count.',
   },
   'replaced-programs': {
     means:

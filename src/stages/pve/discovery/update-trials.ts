@@ -69,6 +69,7 @@ const updateTrialsSchema = z.object({
           .optional(),
         baseline: baselineSchema.optional(),
         acceptedIds: namesSchema.optional(),
+        provenBootId: textSchema.optional(),
         openAreas: namesSchema.optional(),
         soak: soakSchema.extend({ cleanDays: z.number().optional(), damage: z.enum(['open', 'ended']).optional() }).optional(),
         faults: namesSchema.optional(),
