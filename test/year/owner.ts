@@ -82,11 +82,12 @@ export class Owner {
     const { world, clock, disk } = this.program;
     const atMs = clock.now();
     const plan = await this.#type('plan', '--schedule', 'monthly');
-    const digest = /--plan (\w{12})/.exec(plan.output)?.[1];
+    const obstacles = this.seen.conditions.filter((condition) => holdsAt(condition, atMs));
+    const isNeeded = world.nodes.every(({ name }) => obstacles.some(({ preventsUpdate }) => includesMachine(preventsUpdate, name)));
+    // A blocked plan is worth approving only if some node can be patched.
+    const digest = (isNeeded ? /--plan (\w{12})/ : /(?:--plan|proxroll approve) (\w{12})/).exec(plan.output)?.[1];
     const result = digest === undefined ? plan : await this.#type('approve', digest);
     if (result.exit !== 0) {
-      const obstacles = this.seen.conditions.filter((condition) => holdsAt(condition, atMs));
-      const isNeeded = world.nodes.every(({ name }) => obstacles.some(({ preventsUpdate }) => includesMachine(preventsUpdate, name)));
       const reason = /^\s*(?:blocke[rd]|error)\b.*/im.exec(result.output)?.[0].trim() ?? `exit code ${result.exit}`;
       return void this.seen.actions.push({ atMs, text: `gets no plan to approve: ${reason}`, isNeeded });
     }

@@ -30,6 +30,8 @@ import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import { assertAcceptedIdsExist } from '../acceptances.ts';
 import { planDifferencesOutput, planOutput } from '../json/planning.ts';
+import { findSchedule } from '../../config/schedules.ts';
+import { getScheduleName } from '../../model/run/run-schedule.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
@@ -103,8 +105,13 @@ async function showPlan(
       session.print(wrapText(unrefreshedListsNote, session.textOptions().width).join('\n'));
     const next = await describeNextScheduledRun(session, () => actions.readSchedules({ includesOnlySchedule: true }));
     printNextScheduledRun(session, next);
-    if (timerLimits.length > 0 && (next?.startsMs ?? session.globals.schedule) !== undefined)
+    const needsApproval = findSchedule(await session.config(), getScheduleName(plan))?.config.timer === 'approved-plans';
+    if (timerLimits.length > 0 && (needsApproval || (next?.startsMs ?? session.globals.schedule) !== undefined))
       session.print(formatTimerLimits(timerLimits, session.textOptions().width));
+    // The timer skips some blockers, and waits for others.
+    const canTimerRun = timerLimits.length > 0 || findings.filter(isBlockingFinding).every(({ passes }) => passes === true);
+    if (blocked && needsApproval && canTimerRun && blockingRun === undefined && !isEmptyPlan(plan))
+      session.print(`To approve this plan: proxroll approve ${digest}`);
     if (!blocked && !isEmptyPlan(plan))
       session.print(
         formatRunHint(
