@@ -16,7 +16,12 @@ import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
 import { formatScheduleOption } from '../model/run/run-schedule.ts';
 import { formatReasonSuffix } from '../report/run-report/audit-lines.ts';
 import { groupSimilarFindings } from '../report/plan/findings.ts';
-import { isLimitedByApproval, isPartialPlan, listUpdatesLeftByApproval } from '../model/plan/left-by-approval.ts';
+import {
+  isLimitedByApproval,
+  isPartialPlan,
+  listMachinesLackingApproval,
+  listUpdatesLeftByApproval,
+} from '../model/plan/left-by-approval.ts';
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
@@ -151,13 +156,18 @@ function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
   return ['to approve the current plan', `proxroll approve${formatScheduleOption(schedule?.name)}`];
 }
 
-/** Names the machines on which the run leaves updates out, because it keeps to the approved versions. */
+/** Names the machines on which the run leaves work out, because it keeps to the approved plan. */
 function listApprovalFacts(plan: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
   const describe = (wanted: WithholdingCause, name: string, what: string): readonly NameValuePair[] => {
     const affected = listUpdatesLeftByApproval(plan).filter(({ withheld }) => withheld.some(({ cause }) => cause === wanted));
     return affected.length === 0 ? [] : [[name, `${what} on ${formatNames(affected.map(({ subject }) => subject))}`]];
   };
-  return [...describe('not-approved', 'not approved', 'updates'), ...describe('unavailable', 'no longer available', 'approved updates')];
+  const waiting = listMachinesLackingApproval(plan);
+  return [
+    ...describe('not-approved', 'not approved', 'updates'),
+    ...(waiting.length === 0 ? [] : [['needs a new approval', `the update or restart of ${formatNames(waiting)}`] as const]),
+    ...describe('unavailable', 'no longer available', 'approved updates'),
+  ];
 }
 
 function losesSecurityUpdate(plan: Plan): boolean {

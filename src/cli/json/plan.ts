@@ -143,6 +143,7 @@ const machinePlan = object<MachinePlan>({
   lateRestart: [optional(step), 'The restart that is added if the upgrade turns out to need one.'],
   restartCauses: [optional(list(restartCause)), 'What can make that restart necessary. Without this, the run does not perform it.'],
   alone: [flag, 'True if no other machine is patched at the same time.'],
+  lacksApproval: [flag, 'True if a restart is left out because the approved plan lacks it.'],
   hasHooks: [flag, 'True if hooks run for this machine.'],
   note: noteField,
 });
@@ -157,6 +158,7 @@ export const skippedMachines = list(
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
       isReserved: [flag, 'True if the machine waits for a paused run or a drained node.'],
+      lacksApproval: [flag, 'True if it has work that the approved plan does not cover.'],
       isExpected: [flag, 'True if the cause is no fault, for example a hold or a stopped guest.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],
       failedElsewhere: [optional(list(withheldUpdate)), 'The updates that it does not get because they have broken other machines.'],

@@ -21,6 +21,7 @@ import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSch
 import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
+import type { Plan } from '../../model/plan/plan.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -167,7 +168,7 @@ export const keysSchema = z.strictObject({
   timer: enumKey(
     timerModes,
     'any-plan',
-    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan, unless `on_repository_change` is `continue`. If the run would need a further restart, shutdown or machine, nothing starts and you are notified.',
+    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan, unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. If patching the nodes would need a further restart or shutdown, nothing starts and you are notified.',
   ),
   after_first_node: enumKey(
     ['continue', 'wait', 'wait-for-new-kernel'],
@@ -311,8 +312,8 @@ type WithRunPurpose = {
   readonly kernelPolicy?: KernelWaitPolicy;
   /** The only versions that may be installed. The engine sets this for a run under an approval. */
   readonly approvedVersions?: ApprovedVersions;
-  /** The machines whose own restart the approved plan rules out. */
-  readonly approvedWithoutRestart?: readonly string[];
+  /** The plan that the run keeps to. It leaves out any further work on guests and other machines. */
+  readonly approvedPlan?: Plan;
   /** What `proxroll rollback` takes back. The engine sets this too. */
   readonly rollback?: Rollback;
   /** What other runs have reserved while they are paused. */

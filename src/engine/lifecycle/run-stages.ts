@@ -55,6 +55,7 @@ import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
 import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { deleteDownloads } from './delete-downloads.ts';
 import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
+import { skipUnapprovedMachines } from '../../gates/approval-coverage.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -179,12 +180,13 @@ export async function buildFullPlan(
     cluster.kernelDecisions,
     others.machines.map(({ set }) => set?.kernelSeries),
   );
-  const full: Plan = {
+  const pending: Plan = {
     ...plan,
     ...omitUndefined({ kernelDecisions }),
     ...(others.machines.length === 0 ? {} : { machines: others.machines }),
     skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
+  const full = config.approvedPlan === undefined ? pending : skipUnapprovedMachines(config.approvedPlan, pending, config);
   const hooks = listPlannedHooks(full, cluster, runtime);
   const [ended, jobs] = await Promise.all([findEndedWorkloads(full, cluster, runtime), findAffectedBackupJobs(full, cluster, runtime)]);
   return {

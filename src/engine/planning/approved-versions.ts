@@ -2,8 +2,8 @@
  * Limits an approved run to the versions of its plan, and reports the approved updates that it can no longer install.
  *
  * An operator's digest must match the plan exactly, but the timer's approval has to survive new packages. So discovery first limits each
- * apt machine to its approved packages, and `gates/approval-coverage.ts` then refuses a plan that still does more. The advance notice takes
- * the same two steps. A further possible restart refuses nothing, because `limitAdmittedPlan` removes it from the plan.
+ * apt machine to its approved packages, and planning leaves out the restarts and turns of guests and other machines that are not approved.
+ * `gates/approval-coverage.ts` then refuses a plan that still does more. The advance notice takes the same steps.
  */
 import { getOriginalRunTrigger, triggerRequiresPlanApproval, type RunTrigger, type UnfinishedRun } from '../../gates/admission.ts';
 import {
@@ -25,7 +25,6 @@ import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
 import { readApprovedPlan } from './approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isRestartStep } from '../machines/turn-progress.ts';
 
 /**
  * Returns a copy of the runtime that plans only approved versions, if this trigger needs an approval and has one.
@@ -36,14 +35,7 @@ export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger
   const plan = await findApprovedPlan(runtime, trigger, run);
   if (plan === undefined) return runtime;
   const versions = runtime.config.on_repository_change === 'continue' ? {} : { approvedVersions: listApprovedVersions(plan) };
-  return { ...runtime, config: { ...runtime.config, ...versions, approvedWithoutRestart: listMachinesWithoutRestart(plan) } };
-}
-
-function listMachinesWithoutRestart({ machines = [], skippedMachines }: Plan): readonly string[] {
-  return [
-    ...machines.filter(({ steps, lateRestart }) => lateRestart === undefined && !steps.some(isRestartStep)).map(({ node }) => node),
-    ...skippedMachines.filter(({ onlyNeedsRestart }) => onlyNeedsRestart === true).map(({ subject }) => subject),
-  ];
+  return { ...runtime, config: { ...runtime.config, ...versions, approvedPlan: plan } };
 }
 
 async function findApprovedPlan(
@@ -62,8 +54,8 @@ async function findApprovedPlan(
 }
 
 /**
- * A machine that the plan does not know or could not patch is not limited. Either it is skipped for its real reason again, or the admission
- * gate sees it as a further machine.
+ * A machine that the plan does not know or could not patch is not limited. Either it is skipped for its real reason again, or it counts as a
+ * further machine.
  */
 function listApprovedVersions({ nodePlans, machines = [], skippedMachines }: Plan): ApprovedVersions {
   return new Map<string, PackageSet>([

@@ -1,4 +1,4 @@
-/** Reads from a plan which updates it leaves out because it keeps to the versions of an approval. */
+/** Reads from a plan what it leaves out because it keeps to an approval. */
 import { isLeftOutByApproval } from '../packages/approved-versions.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
 import type { Plan } from './plan.ts';
@@ -15,9 +15,17 @@ export function listUpdatesLeftByApproval({ nodePlans, machines = [], skippedMac
   ].filter(({ withheld }) => withheld.length > 0);
 }
 
+/** Lists the guests and other machines whose restart or whole turn is left out. */
+export function listMachinesLackingApproval({ machines = [], skippedMachines }: Plan): readonly string[] {
+  return [
+    ...machines.filter(({ lacksApproval }) => lacksApproval).map(({ node }) => node),
+    ...skippedMachines.filter(({ lacksApproval }) => lacksApproval).map(({ subject }) => subject),
+  ];
+}
+
 /** Such a plan is not what `proxroll plan` shows, so it is never offered for a start or an approval. */
 export function isLimitedByApproval(plan: Plan): boolean {
-  return listUpdatesLeftByApproval(plan).length > 0;
+  return listUpdatesLeftByApproval(plan).length > 0 || listMachinesLackingApproval(plan).length > 0;
 }
 
 /** Such a plan is not offered for approval, because the timer would refuse the full one once an obstacle has gone. */

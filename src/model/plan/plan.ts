@@ -97,6 +97,8 @@ export interface MachinePlan {
   /** True if this machine must not be patched in parallel with another machine, because other machines depend on it or it has hooks. */
   readonly alone?: true;
   readonly hasHooks?: true;
+  /** True if a restart is due, but left out because the approved plan lacks it. */
+  readonly lacksApproval?: true;
   /** Phrases that describe the changes for display, such as `a new certificate`. */
   readonly plannedWork: readonly string[];
   readonly set?: PackageSet;
@@ -213,6 +215,8 @@ export interface SkipReason {
   readonly isExpected?: true;
   /** True if a paused run has reserved the machine, so that it was not inspected. */
   readonly isReserved?: true;
+  /** True if the machine has work that the approved plan does not cover. */
+  readonly lacksApproval?: true;
   /** True if the machine has updates, but gets none of them, for example because of `upgrade: security`. */
   readonly hasSkippedUpdates?: true;
   /** The updates that the machine does not get because the run keeps to the versions of an approval. */

@@ -59,6 +59,7 @@ import { deleteMachineDownloads } from './steps/apt-cache.ts';
 import { readUsedReservationBytes, readZfsSnapshotsOfStep } from './rollback/zfs-volumes.ts';
 import { findDependentReservation, toReservedSkip } from '../../gates/reservations.ts';
 import { skipReservedMachines } from './reserved-machines.ts';
+import { isRestartApproved } from '../../gates/approval-coverage.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -316,6 +317,11 @@ async function planStage(
     if (unmet !== undefined) return unmet;
     return planMachinePatching(stage, machine, { ...input, ...protection }, steps, specifics.steps) ?? plan;
   };
+  const planApproved: typeof planOne = async (machine, inspection) => {
+    const plan = await planOne(machine, inspection);
+    if ('why' in plan || plan.restart === undefined || isRestartApproved(machine.title, runtime.config.approvedPlan)) return plan;
+    return { ...(await planOne({ ...machine, lacksRestartApproval: true }, inspection)), lacksApproval: true };
+  };
   const machines: PlannedMachine[] = [];
   const skipped: SkippedMachine[] = [];
   for (const { machine, inspection } of inspected) {
@@ -323,7 +329,7 @@ async function planStage(
     const plan =
       inspection.kind === 'skipped'
         ? inspection.reason
-        : await runOrReturnSkipReason(subject, runtime, () => planOne(limitToApprovedRestart(machine, runtime.config), inspection));
+        : await runOrReturnSkipReason(subject, runtime, () => planApproved(machine, inspection));
     if ('why' in plan) skipped.push({ subject, ...plan });
     else machines.push(plan);
   }
@@ -337,14 +343,6 @@ const withoutInstalling = { pending: emptyPackageSet, snapshot: false, cleanUp: 
 
 function withoutUpdateCommand({ settings: { update: _, ...settings }, ...machine }: MachineToPatch): MachineToPatch {
   return { ...machine, settings };
-}
-
-/** Releases up to 0.7.0 restarted no HA container. An approval that they stored still covers the rest of the plan. */
-function limitToApprovedRestart(machine: MachineToPatch, { approvedWithoutRestart = [] }: Config): MachineToPatch {
-  const { guest, title } = machine;
-  return guest?.kind === 'lxc' && guest.ha !== undefined && approvedWithoutRestart.includes(title)
-    ? { ...machine, lacksRestartApproval: true }
-    : machine;
 }
 
 function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined): Omit<PlannedSkip, 'subject'> {

@@ -71,7 +71,7 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
     <div>${renderStartNotices(data)}
     ${isOutdated ? markup`<p class="note warn">This plan is ${formatRoughDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
     ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.${approved.reason === undefined ? emptyHtml : markup` Reason: ${approved.reason}`}</p>`}
-    ${timer.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and refuses any further restart, shutdown or machine.</p>`}
+    ${timer.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">An earlier plan is approved. The timer keeps to its versions, and adds no restart, shutdown or machine.</p>`}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, timer.approved !== undefined)}
     ${renderBlockers(blockers)}${renderWarnings(findings)}${renderEndedWorkloads(plan)}${renderBackupJobs(plan)}</div>
     ${isEmptyPlan(plan) ? emptyHtml : renderTiles('phrases', [{ label: 'Guest downtime', ...downtimeTile }])}

@@ -12,7 +12,7 @@ export const pveCheckExplanations: Readonly<
 > = {
   approval: {
     means:
-      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further restart, shutdown or machine. Newer versions alone do not cause this, except on machines with dnf or apk.',
+      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a further shutdown for it. Newer versions, and further work on guests and other machines, are left out instead, as long as approved work remains.',
     fix: 'Review the plan with `proxroll plan`, then run `proxroll approve`. To start it right away, use `proxroll run`. For a named schedule, add `--schedule NAME` to each command.',
   },
   rollback: {
