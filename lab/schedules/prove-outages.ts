@@ -2,7 +2,7 @@
  * The `outages` proof leaves two nodes and their guests to the real timer for a week, on a moved clock.
  *
  * The repository is away at Tuesday's start, and for the whole of Wednesday's window. On Friday the upgrade of pve2 fails, and nobody
- * repairs it for three nights. Before that week, this package replaces the previous release, which has paused a run and missed a start.
+ * repairs it for three nights. On Monday, this package replaces the previous release, which has paused a run and missed a start.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ const weekConfig = {
     nightly: { schedule: ['weekends 03:00', 'mon 03:00'], stages: ['guests'] },
   },
 };
-const [sunday, monday, tuesday, wednesday, thursday, friday] = [0, 1, 2, 3, 4, 5];
+const [monday, tuesday, wednesday, thursday, friday] = [1, 2, 3, 4, 5];
 const getTime = (day: number, time = '04:00'): string => `${getDateInNextYear(1, day)} ${time}`;
 
 export async function proveOutages(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
@@ -87,15 +87,15 @@ export async function proveOutages(labRun: LabRun, { deb, suite, previous }: Lab
 
 async function verifyUpgrade({ node, publishFix, readFixes, expect }: Site, deb: string): Promise<void> {
   const obstacle = '/etc/lab-obstacle';
-  const weekly = { schedule: 'sun 04:00', windows };
+  const weekly = { schedule: 'mon 04:00', windows: [windows, 'mon 20:00-23:00'] };
   await node.saveConfig({
     hooks: { obstacle: { for: 'nodes', before: ['/usr/bin/test', '!', '-e', obstacle] } },
     schedules: { first: weekly, second: weekly },
   });
   await node.type(`systemctl enable --now proxroll.timer; touch ${obstacle}`);
   await publishFix(1);
-  await node.passTime(getTime(sunday));
-  await node.passTime(getTime(sunday, '12:00'), false);
+  await node.passTime(getTime(monday));
+  await node.passTime(getTime(monday, '12:00'), false);
   expect('the previous release pauses a run, and misses the other start', await node.takeRunEvents(), /^first began, first paused$/);
   await node.install(deb);
   // The hourly check also looks for lost starts.
@@ -103,7 +103,7 @@ async function verifyUpgrade({ node, publishFix, readFixes, expect }: Site, deb:
   await node.waitUntilIdle();
   expect('this package resumes that run', await node.takeRunEvents(), /^first resumed, first finished$/);
   expect('that run patches the nodes', await readFixes(), /^pve1 1, pve2 1, wiki 0, till 0$/);
-  await node.passTime(getTime(monday), false);
+  await node.passTime(getTime(monday, '20:00'), false);
   expect('the old start is not due in the next window', await node.takeRunEvents(), /^$/);
   expect('status says that it was missed', await node.type('proxroll status'), /Schedule second.* missed/);
 }
