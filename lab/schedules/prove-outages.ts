@@ -93,6 +93,7 @@ async function verifyUpgrade({ node, publishFix, readFixes, expect }: Site, deb:
     schedules: { first: weekly, second: weekly },
   });
   await node.type(`systemctl enable --now proxroll.timer; touch ${obstacle}`);
+  await node.waitUntilIdle();
   await publishFix(1);
   await node.passTime(getTime(monday));
   await node.passTime(getTime(monday, '12:00'), false);
