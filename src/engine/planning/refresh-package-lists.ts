@@ -112,7 +112,7 @@ export async function refreshHostLists(
   const result = await tryQuery(hostShell, packageListRefreshQuery(argv));
   if (!result.known) return result;
   const { name } = hostShell.host;
-  const failure = result.value?.broken && { ...result.value.broken, cause: result.value.evidence };
+  const failure = result.value?.broken && { ...result.value.broken, cause: result.value.evidence, isOutage: result.value.isOutage };
   const isNode = known.cluster.nodes.some((node) => node.name === name);
   const isTolerated = failure !== undefined && (!isNode || (await canNodeDoWithout(failure, hostShell, known.cluster)));
   if (result.value === undefined || isTolerated)

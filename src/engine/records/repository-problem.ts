@@ -8,8 +8,10 @@ import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
 import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
 
-export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed'> {
+export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed' | 'areOthersRefreshed'> {
   readonly cause: string;
+  /** True if the network or a mirror has failed. */
+  readonly isOutage?: boolean;
 }
 
 /**
@@ -25,17 +27,31 @@ export async function recordBrokenRepositories(
   cluster: ClusterState,
 ): Promise<boolean> {
   if (failure === undefined && known?.brokenRepositories === undefined) return true;
-  const problem = failure && {
-    cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    advice: parseAdviceSteps(describeRemedy(failure)),
-    sinceMs: known?.repositoryFault?.sinceMs ?? ports.clock.now(),
-  };
-  const apply = (record: MachineRecord): MachineRecord => ({ ...record, brokenRepositories: failure?.names, repositoryFault: problem });
+  const faults = describeFaults(failure, known, ports.clock.now());
+  const apply = (record: MachineRecord): MachineRecord => ({ ...record, brokenRepositories: failure?.names, ...faults });
   const update = (records: readonly MachineRecord[]): readonly MachineRecord[] => {
     const own = findMachineRecord(records, title);
     return own === undefined ? [...records, apply({ title })] : records.map((record) => (record === own ? apply(own) : record));
   };
   return updateMachineRecords(ports, update, cluster);
+}
+
+/** An outage says nothing about any one repository, so it neither begins nor ends that problem. */
+function describeFaults(
+  failure: RepositoryFailure | undefined,
+  known: MachineRecord | undefined,
+  nowMs: number,
+): Pick<MachineRecord, 'outage' | 'repositoryFault'> {
+  if (failure?.isOutage === true && !failure.areOthersRefreshed) {
+    const advice = parseAdviceSteps('check its internet connection, DNS and proxy');
+    return { outage: { cause: `it reaches no repository (${failure.cause})`, advice, sinceMs: known?.outage?.sinceMs ?? nowMs } };
+  }
+  const repositoryFault = failure && {
+    cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
+    advice: parseAdviceSteps(describeRemedy(failure)),
+    sinceMs: known?.repositoryFault?.sinceMs ?? nowMs,
+  };
+  return { outage: undefined, repositoryFault };
 }
 
 function describeRemedy({ renamed }: RepositoryFailure): string {

@@ -111,6 +111,8 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
   const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
   const work = failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
   const copies = result === 'failed' || result === 'damaged' ? fault.copies : [];
+  if (result === 'failed-unchanged' && record.outage !== undefined && failedSteps.some((step) => isStepOfKind(step, 'refresh')))
+    return { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'skipped' }) };
   const failed = { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'failed' }) };
   const isSystem = record.guest !== undefined || steps.some(({ step }) => !step.kind.includes(':') || step.kind.startsWith('machines:'));
   // The final check also names hooks, which are nothing that could be repaired.

@@ -13,8 +13,8 @@ export function endObsoleteWork(
   cluster: ClusterState,
   { config, stages }: Runtime,
 ): MachineRecord {
-  const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault } = record;
-  if (unfinished.length === 0 && repositoryFault === undefined) return record;
+  const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault, outage } = record;
+  if (unfinished.length === 0 && (repositoryFault ?? outage) === undefined) return record;
   const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
   const isUnwatched = row?.enrolled === false;
   const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
@@ -31,7 +31,7 @@ export function endObsoleteWork(
     unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...work, isUnwatched })),
     unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
     // The package lists of such a machine are no longer refreshed.
-    repositoryFault: isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? undefined : repositoryFault,
+    ...(isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? { repositoryFault: undefined, outage: undefined } : {}),
   };
 }
 

@@ -63,6 +63,8 @@ export const machineRecordSchema = z.object({
   worsening: faultSchema.extend({ holdsKernel: z.boolean() }).optional(),
   failedDrain: failedDrainSchema.optional(),
   repositoryFault: faultSchema.optional(),
+  /** Set while the machine reaches none of its repositories. */
+  outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
   /** What a rollback has not repaired, and whether it showed in a turn that restarted the guest. */
   unrelatedDamage: z.object({ items: z.array(z.string()).readonly(), followsRestart: z.boolean() }).optional(),

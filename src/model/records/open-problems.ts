@@ -50,7 +50,7 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
 type AnyFault = Fault & Partial<UnverifiedTurn>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
-  const { unfinished = [], worsening, repositoryFault, copies = [], isGone } = record;
+  const { unfinished = [], worsening, repositoryFault, outage, copies = [], isGone } = record;
   const listWork = (wanted: string): readonly AnyFault[] => unfinished.filter(({ result }) => result === wanted).reverse();
   if (isGone === true) return [];
   switch (kind) {
@@ -61,7 +61,8 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
     case 'failure':
       return listWork('failed');
     case 'unpatched':
-      return listWork('skipped');
+      // The outage explains the skip of a run better than apt's error does.
+      return outage === undefined ? listWork('skipped') : [{ ...listWork('skipped')[0], ...outage }, ...listWork('skipped')];
     case 'repository':
       return repositoryFault === undefined ? [] : [repositoryFault];
     case 'copy':

@@ -36,6 +36,24 @@ test('after an outage of the whole window, the guests are patched the next night
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
 
+test('an outage of two nights is one warning and one resolution', async () => {
+  const guests = { 110: container('wiki', 'pve1'), 111: container('git', 'pve1') };
+  const { world, until, messages, publishFix } = await installUnattended({ nodes: { pve1: {} }, guests });
+  await until(11);
+  messages.length = 0;
+  publishFix();
+  setInternet(world, 'down');
+  await until(13);
+  setInternet(world, 'up');
+  await until(14);
+  assert.deepEqual(
+    messages
+      .filter(({ kind }) => kind !== 'planned')
+      .map(({ severity, news, outcome }) => `${severity}: ${news ?? outcome}`.replaceAll(/ct \d+ \(\w+\)/g, 'GUEST')),
+    ['warning: GUEST not patched: it reaches no repository, and 1 more', 'info: resolved: GUEST and GUEST'],
+  );
+});
+
 test('a schedule without nodes is also tried again in its next window after an outage', async () => {
   const schedule = '  guests: { schedule: sun 09:00, windows: daily 09:00-11:00, stages: guests }';
   const { world, until, publishFix, listUnfixed } = await installUnattended({ nodes: { pve1: {} } }, schedule);

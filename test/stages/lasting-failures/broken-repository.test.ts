@@ -49,6 +49,16 @@ test('fails a guest that can use none of its repositories', async () => {
   assert.match(await site.print('report'), /apt-get update failed on ct 110/);
 });
 
+test('an outage leaves the problem of a broken repository as it is', async () => {
+  const site = await createSite();
+  await site.passNights(1);
+  const { apt, repositories } = site.getSystem(110);
+  for (const { uri } of repositories) apt.brokenRepositories.set(uri, 'Temporary failure resolving the host');
+  await site.print('updates', '--refresh');
+  assert.deepEqual(await listProblems(site), ['unpatched', 'repository']);
+  assert.match(await site.print('status'), /EXPKEYSIG/);
+});
+
 test('ends the problem when the guest is left to its update command', async () => {
   const site = await createSite();
   await site.passNights(1);

@@ -25,6 +25,7 @@ import { withAptPins } from '../../../clients/apt/pins.ts';
 import { recordBrokenRepositories, type RepositoryFailure } from '../../../engine/records/repository-problem.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { findBrokenRepositories } from '../../../clients/apt/broken-repositories.ts';
+import { isRepositoryOutage } from '../../../clients/apt/outages.ts';
 
 // The optional callbacks of this handler are omitted. Only cluster nodes need them, because only nodes have guests to move away before an
 // upgrade.
@@ -48,7 +49,8 @@ export const refreshMachinePackageListsHandler = defineMachineStep(
     (step, context) => recordRefresh(step, undefined, context),
     async (step, { log, cause }, context) => {
       const broken = findBrokenRepositories(log);
-      const isRecorded = broken !== undefined && (await recordRefresh(step, { ...broken, cause }, context));
+      const isRecorded =
+        broken !== undefined && (await recordRefresh(step, { ...broken, cause, isOutage: isRepositoryOutage(log) }, context));
       return isRecorded && broken.areOthersRefreshed ? { yes: true, detail: `not every repository works: ${cause}` } : undefined;
     },
   ),
