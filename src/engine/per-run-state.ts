@@ -13,4 +13,6 @@ export interface PerRunState {
   /** What the recovery gate last saw in each machine, by its title. */
   lastWorkloadReadings?: Map<string, WorkloadReading>;
   restartQueue?: RestartQueue;
+  /** Since when an address has not answered DNS queries, or a machine has waited for another name server. */
+  dnsSilenceSinceMs?: Map<string, number>;
 }

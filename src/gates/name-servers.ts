@@ -6,6 +6,7 @@ import { mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { listRestartedGuests } from './disrupted-machines.ts';
 import type { MachineDowntimeBlocker } from './disruption.ts';
+import { listUnpassedTurns, type MachineRecord } from '../model/records/machine-record.ts';
 
 /**
  * What is happening to the guest behind another name server's address.
@@ -27,7 +28,7 @@ export interface OtherNameServer {
 }
 
 /** A name server that is still silent this long after its start counts as dead. */
-const startupTimeoutMs = 3 * 60_000;
+export const nameServerStartupMs = 3 * 60_000;
 
 /**
  * Returns why a name server may not be interrupted now, or `undefined` if it may. If no other server answers and none is going to, waiting
@@ -52,7 +53,7 @@ function describeBlocker({ address, activity, silentForMs = 0 }: OtherNameServer
     case 'awaiting-start':
       return toBlocker('has not been started yet', true);
     case 'restarted':
-      return silentForMs < startupTimeoutMs ? toBlocker('does not answer yet', true) : undefined;
+      return silentForMs < nameServerStartupMs ? toBlocker('does not answer yet', true) : undefined;
     case 'stranded':
       return toBlocker('is still stopped', false);
     // Stryker disable next-line StringLiteral,ConditionalExpression: without this case, the function also returns undefined.
@@ -62,6 +63,26 @@ function describeBlocker({ address, activity, silentForMs = 0 }: OtherNameServer
     case 'none':
       return undefined;
   }
+}
+
+/**
+ * Returns whether proxroll's own work may be why a name server is silent. The same update could then break the last one too.
+ *
+ * @param touchedVmids - The guests that the current run has stopped or moved.
+ */
+export function mayHaveBrokenNameServer(
+  address: string,
+  { nameServers }: Pick<ClusterState, 'nameServers'>,
+  records: readonly MachineRecord[],
+  touchedVmids: readonly number[],
+): boolean {
+  const server = nameServers?.known === true ? nameServers.value.find((other) => other.address === address) : undefined;
+  const damaged = records.filter(
+    (record) => record.isGone !== true && record.patchDates !== undefined && listUnpassedTurns(record).length > 0,
+  );
+  if (server?.vmid !== undefined) return [...touchedVmids, ...damaged.map(({ guest }) => guest?.vmid)].includes(server.vmid);
+  // A damaged machine may have lost its network, so that its address no longer identifies it.
+  return damaged.length > 0 || touchedVmids.some((vmid) => server?.stoppedVmids?.includes(vmid) ?? true);
 }
 
 export function isNameServer({ vmid }: Pick<GuestFacts, 'vmid'>, { nameServers }: ClusterState): boolean {

@@ -17,14 +17,8 @@ import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
-import { executeBackupStep } from './skipped-turns.ts';
-import {
-  endSuccessfulTurn,
-  executeMachineStep,
-  executeUndoSteps,
-  hasMachineUndoStarted,
-  isMachineFinishedOrSkipped,
-} from './turn-outcome.ts';
+import { executeTurnStep } from './skipped-turns.ts';
+import { endSuccessfulTurn, executeUndoSteps, hasMachineUndoStarted, isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { isRestartStep, isUnverifiedSinceSnapshot, mustFinishBeforePause, wasVerifiedWithoutRestart } from './turn-progress.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
 import type { MachinePatchStage } from '../runtime.ts';
@@ -345,8 +339,7 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
         const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
         // A node runs one vzdump at a time, and each backup must see the space that the previous one has left.
         const endBackup = due.backup === undefined ? undefined : await backups.acquire();
-        if (endBackup === undefined) await executeMachineStep(due, stepContext, due === step ? pastRestart : undefined);
-        else await executeBackupStep(due, stepContext).finally(endBackup);
+        await executeTurnStep(due, stepContext, due === step ? pastRestart : undefined).finally(endBackup);
         if (isMachineFinishedOrSkipped(step.node, context)) return;
       }
     }

@@ -1,4 +1,4 @@
-/** Ends a turn whose guest cannot be backed up as a skip. That says nothing about the update, so it does not count as a failure. */
+/** Ends a turn whose guest cannot be backed up or spared as a skip. That says nothing about the update, so it does not count as a failure. */
 import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
@@ -8,14 +8,15 @@ import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
 import { handleMachineFailure, revertChangesOfMachine } from './turn-outcome.ts';
+import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
 
 /** @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. */
-export async function executeBackupStep(step: MachineStep, context: RunContext): Promise<void> {
+export async function executeTurnStep(step: MachineStep, context: RunContext, remembered?: StepCrashRecoveryData): Promise<void> {
   try {
-    await executeStep(step, context);
+    await executeStep(step, context, undefined, remembered);
   } catch (error) {
     if (error instanceof GuestSkippedError) await endSkippedTurn(step, error, context);
     else await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);

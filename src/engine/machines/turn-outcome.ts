@@ -2,7 +2,6 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
-import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { getPauseCodeProperties, toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
 import { ignoringPause } from '../lifecycle/control-requests.ts';
@@ -74,9 +73,9 @@ async function endMachineDisruptions(machine: string, outcome: 'success' | 'fail
  *
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
  */
-export async function executeMachineStep(step: MachineStep, context: RunContext, remembered?: StepCrashRecoveryData): Promise<void> {
+export async function executeMachineStep(step: MachineStep, context: RunContext): Promise<void> {
   try {
-    await executeStep(step, context, undefined, remembered);
+    await executeStep(step, context);
   } catch (error) {
     await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
   }

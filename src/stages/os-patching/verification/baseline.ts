@@ -28,6 +28,7 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
 import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';
+import { limitWaitForNameServer } from './silent-name-servers.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -73,7 +74,10 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
         if (lock !== undefined) return { yes: false, evidence: `${step.node} is locked (${lock})` };
         // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessMachineDowntime(isDnsServer({ ports }) ? [await readAlternativeDnsServers(addresses, context)] : []);
-        if (verdict.kind !== 'proceed') return { yes: false, evidence: verdict.why };
+        if (verdict.kind !== 'proceed') {
+          limitWaitForNameServer(step.node, verdict, context);
+          return { yes: false, evidence: verdict.why };
+        }
         const failing = getConfiguredServiceChecks(step, context).filter(({ name }) => !answers.includes(name));
         for (const { name } of failing)
           await context.record({

@@ -11,6 +11,7 @@ import { listRequiredProbes } from '../../../engine/safety/configured-checks.ts'
 import { getRecordedLists, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from '../../../engine/safety/service-probes.ts';
+import { omitDeadNameServers } from './silent-name-servers.ts';
 
 export interface MachineAddressesAndPorts {
   readonly addresses: readonly string[];
@@ -77,7 +78,8 @@ export async function readAlternativeDnsServers(
   // The clients of two DNS servers may know no others, even if the node does.
   const patched = await probe(listDnsServersSeenInRun(context.state()));
   if (patched.length > 0 && !patched.some(({ answers }) => answers)) return knownValue({ kind: 'dns', peers: patched });
-  return knownValue({ kind: 'dns', peers: await probe(await runQuery(getLocalShell(context), nameServersQuery)) });
+  const listed = await probe(await runQuery(getLocalShell(context), nameServersQuery));
+  return knownValue({ kind: 'dns', peers: await omitDeadNameServers(listed, context) });
 }
 
 /** Lists the addresses of the machines that answered DNS queries when their turn in this run began. */
