@@ -242,8 +242,8 @@
 
 # Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and
 # disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan,
-# unless `on_repository_change` is `continue`. If the run would need a further restart, shutdown or machine,
-# nothing starts and you are notified.
+# unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. If patching
+# the nodes would need a further restart or shutdown, nothing starts and you are notified.
 # (one of any-plan, approved-plans)
 #timer: any-plan
 

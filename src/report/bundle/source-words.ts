@@ -244,7 +244,7 @@ prefetch-drain prefix preparation prepare prepared preparing present present.len
 prevents previous previously print print-architecture print-uris print_new_entries print_pins printed printf prints priorities
 priority private privileged privileges probably probe probes problem problems problems.html procedure proceed process processes
 processess processing processstoppederror produced program program.js programs programss progress prometheus promises prompt
-property prose protect protect-off protect.failed protected proto prove provide provides provisioned provisioner
+property prose protect protect-off protect.failed protected proto prove proven provide provides provisioned provisioner
 provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager
 proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel
 proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog
@@ -396,16 +396,16 @@ isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown isS
 isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed
 isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning
 kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label
-labels lackedSnapshotSpace lacks lacksAgent lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
-lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval
-leftMinutes leftOut leftovers level limit lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded
-loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made
-maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master
-masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means
-members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
-missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
-needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs
+labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lastEntryMs lastKnownCounts lastKnownRelease
+lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left
+leftByApproval leftMinutes leftOut leftovers level limit lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState
+loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs
+made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
+master masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop
+means members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow
+missing missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts
+movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull
+needRestart needed neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs
 noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note
 notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
 onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out
@@ -414,34 +414,34 @@ packages partitions passedKernel passedRunPausedAtMs passes password patched pat
 paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
 pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
 postponed precheck precondition present preventsSuccess priorities probes problem problems process processors program
-protectedGuests proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate
-quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
-rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges
-redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions
-rejections rejects release remainingDays remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas
-replicated repositories request requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft
-restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
-rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running runningKernel
-runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security
-securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks
-servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS
-shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason
-skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare
-sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs
-startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages
-stranded strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff
-system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold through
-timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
-topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended
-uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units
-unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests
-unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive
-unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials
-updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v
-value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor
-waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled
-what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening
-wrong zfs zfsPools
+protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots
+quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
+rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable
+recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore
+rejectedVersions rejections rejects release remainingDays remedy remembered removals removed replaces replacesRejected
+replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName restartCauses
+restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses
+resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running
+runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script
+sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations
+serverTasks servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks
+shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause
+skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion
+spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
+startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage
+storageServers storages stranded strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd
+supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
+thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
+toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
+uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
+unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
+unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
+unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
+updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
+usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
+voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
+watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
+withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
@@ -481,7 +481,7 @@ opcode openpgp openvswitch operands operstate oplock opnsense ops opsp orrupt ov
 parameters parts pattern pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver placements
 planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll poweroff preconditions
 preconfigure preferred prefixlen prefsrc preview printindextargets printpackagelist printsummary printuris privilege processed
-processor processors profile properly protection protectsrestartingosds protocol provider proxies prunes prunings pse pstart
+processor processors profile properly protection protectsrestartingosds protocol provider proxies prunes prunings pse pstart pull
 pushes pve2c pveapitoken pvenode pxe python3 pyzfs qede qemu0 qla qsd quota r0 radeon rados randomizeddelayusec rank ranks rcu
 rdmsr rdwr realm rec reconnect recordcommand recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs
 relatime releasechangedpattern remapped remedy remount remov removal removepackage removepackages renms reoffice reply reshape
@@ -492,10 +492,10 @@ sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb smb
 snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm stablenodes standbys startall
 startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient sum supportend survey svn
 swap swaptotal swtpm sym synchronize syncs syncsource synctarget t64 talloc tap tasklist tc tcon tcons tcp6 tdata tdb
-temporarychanges tentacle termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit timezone timing ting tofixed
-tpmstate tpmstate0 traceback transaction transmit triggered tsc tun tx ucg uck udm udr ugw umount unauthorized unavail unconn
-uncorrect undersized unified unifises uninitialized unique unmet unpack unrecognized unsigned upgradeunderlock upon ure urgency
-urlencoded usercopy username usernsexec uutil uxg v252 v3 v5 values vd verb verifications vfat vfio via virbr virt virtio
-virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum wave waves we webhooks weekends wicked
-wiki wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zz
+temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit timezone timing
+ting tofixed tpmstate tpmstate0 traceback transaction transmit triggered tsc tun tx ucg uck udm udr ugw umount unauthorized
+unavail unconn uncorrect undersized unified unifises uninitialized unique unmet unpack unrecognized unsigned upgradeunderlock upon
+ure urgency urlencoded usercopy username usernsexec uutil uxg v252 v3 v5 values vd verb verifications vfat vfio via virbr virt
+virtio virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum wave waves we webhooks weekends
+wicked wiki wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zz
 `;
