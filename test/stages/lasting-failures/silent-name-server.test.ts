@@ -15,12 +15,13 @@ async function installNameServers(): ReturnType<typeof installUnattended> {
 }
 
 test('the timer patches a name server after a short wait while the node of the other one is dead', async () => {
-  const { world, until, listUnfixed } = await installNameServers();
+  const { world, until, listUnfixed, type } = await installNameServers();
   world.boot.cutPower(world.node('pve2'), 'power', false);
   await until(11, '03:03');
   assert.deepEqual(listUnfixed(), [110, 111]);
   await until(11, '03:10');
   assert.deepEqual(listUnfixed(), [110]);
+  assert.match((await type('status')).output, /Open problem of ct 110 \(dns1\): not patched/);
 });
 
 test('the timer skips the last name server in each night after an update has broken the other one', async () => {
