@@ -11,7 +11,7 @@ import { getPlanApprovalStatus } from './commands/approve.ts';
 import { findBlockingRun } from './unfinished-run.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import { formatSuspendedRunsNotice } from '../report/status/drain-status.ts';
-import { isPartialPlan } from '../model/plan/left-by-approval.ts';
+import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
 import { hasNamedSchedules, listSchedules, type Schedule } from '../config/schedules.ts';
 import { getScheduleName } from '../model/run/run-schedule.ts';
 import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../model/run/schedule-status.ts';
@@ -84,13 +84,18 @@ async function announceNextRun(
     trigger: { kind: 'timer' },
     asApproved: isNew,
     skipsBlockedWork: isNew,
+    completedMachines: (isNew ? status : unfinished)?.completedMachines,
     aheadMs: Math.max(0, remainingMs),
     ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
     return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;
-  if (isEmptyPlan(plan) && !isPartialPlan(plan) && !findings.some(({ check }) => check === 'kernel-series')) {
+  if (
+    isEmptyPlan(plan) &&
+    !isLimitedByApproval(plan) &&
+    !findings.some(({ check }) => check === 'kernel-series' || check === 'skipped-work')
+  ) {
     await actions.announceRun(name, startsMs);
     return `${start}; there is nothing to do`;
   }

@@ -171,6 +171,8 @@ export interface CliActions {
     readonly asApproved?: boolean;
     /** Leaves out the work that is blocked, as the timer does. */
     readonly skipsBlockedWork?: boolean;
+    /** The machines that a retry leaves out. */
+    readonly completedMachines?: readonly string[] | undefined;
     /** The time until that start. */
     readonly aheadMs?: number;
     readonly onRefresh?: (machines: number) => void;

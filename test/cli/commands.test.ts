@@ -275,9 +275,24 @@ test('run --dry-run --plan rejects an outdated plan', async () => {
 
 const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: number, json: object][] = [
   ['resume', stored(finished), 0, { changed: false, phase: 'none' }],
-  ['cancel', { cancel: () => Promise.resolve('nothing') }, 0, { changed: false, phase: 'none' }],
-  ['cancel --no-follow', { cancel: () => Promise.resolve('accepted') }, 0, { cancelling: true }],
-  ['abandon', { ...stored(undefined), cancel: () => Promise.resolve('nothing') }, 0, { changed: false, phase: 'none' }],
+  [
+    'cancel',
+    { cancel: () => Promise.resolve('nothing'), readSchedules: () => Promise.resolve(undefined) },
+    0,
+    { changed: false, phase: 'none' },
+  ],
+  [
+    'cancel --no-follow',
+    { cancel: () => Promise.resolve('accepted'), readSchedules: () => Promise.resolve(undefined) },
+    0,
+    { cancelling: true },
+  ],
+  [
+    'abandon',
+    { ...stored(undefined), cancel: () => Promise.resolve('nothing'), readSchedules: () => Promise.resolve(undefined) },
+    0,
+    { changed: false, phase: 'none' },
+  ],
   ['abandon', stored(running, true), 5, { changed: false, outcome: 'busy', holder: 'proxroll.service' }],
   [
     'pause',
@@ -670,13 +685,25 @@ test('status shows that a run is being cancelled, by whom, and what remains to u
 });
 
 const cancels: readonly [obligation: string, command: string, actions: Partial<CliActions>, asked: readonly string[], exit: number][] = [
-  ['with a change to revert manually it must exit 4', 'cancel', ends({ ...running, phase: 'abandoned' }), ['cancel', 'followRun'], 4],
-  ['with everything undone it must exit 0', 'cancel', ends({ ...finished, phase: 'abandoned' }), ['cancel', 'followRun'], 0],
+  [
+    'with a change to revert manually it must exit 4',
+    'cancel',
+    ends({ ...running, phase: 'abandoned' }),
+    ['cancel', 'followRun', 'readSchedules'],
+    4,
+  ],
+  [
+    'with everything undone it must exit 0',
+    'cancel',
+    ends({ ...finished, phase: 'abandoned' }),
+    ['cancel', 'followRun', 'readSchedules'],
+    0,
+  ],
   [
     'one that is under way must be joined',
     'abandon',
     { ...stored({ ...paused, cancelling: {} }, true), ...ends(finished) },
-    ['isServiceActive', 'readRuns', 'cancel', 'followRun'],
+    ['isServiceActive', 'readRuns', 'cancel', 'followRun', 'readSchedules'],
     0,
   ],
 ];
@@ -687,7 +714,11 @@ for (const [obligation, command, actions, asked, exit] of cancels)
   });
 
 function ends(state: RunState): Partial<CliActions> {
-  return { cancel: () => Promise.resolve('accepted'), followRun: () => Promise.resolve({ kind: 'ended', state }) };
+  return {
+    cancel: () => Promise.resolve('accepted'),
+    readSchedules: () => Promise.resolve(undefined),
+    followRun: () => Promise.resolve({ kind: 'ended', state }),
+  };
 }
 
 test('loans lists the temporary changes of an unfinished run even after the clock was set back', async () => {

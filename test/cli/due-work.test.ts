@@ -1,7 +1,7 @@
 /** Tests that a schedule's work stays due until it is done, unless a person has declined it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TimerSite } from './timer-site.ts';
+import { TimerSite, toMs } from './timer-site.ts';
 import { aptFaults } from '../../sim/faults/apt.ts';
 import type { FaultContext } from '../../sim/faults/fault.ts';
 
@@ -127,6 +127,10 @@ test('removing the last schedule does not start the default run', async () => {
   site.program.config = 'reboot: never\n';
   assert.deepEqual([await site.fire('04-12 04:00'), await site.fire('04-19 04:00'), site.isPatched], [3, 3, false]);
   assert.match(await site.type('status'), /the last schedule has been removed/);
+  await site.advanceTo('04-20 12:00');
+  site.program.nextStartMs = toMs('04-21 03:00');
+  await site.type('notify plan');
+  assert.ok(site.messages.some(({ outcome }) => /^will not start on .*the last schedule has been removed/.test(outcome)));
   site.program.config += 'schedule: sun 04:00\n';
   assert.deepEqual([await site.fire('04-26 04:00'), site.isPatched], [0, true]);
 });

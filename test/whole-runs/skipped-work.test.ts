@@ -147,13 +147,13 @@ for (const policy of ['shutdown', 'migrate'])
     assert.deepEqual(await fireTimer(program, 7), { ...caughtUp, stopped: [101, 110] });
   });
 
-test('waits four weeks if the VM that has ignored its shutdown must stop last', async () => {
+test('waits a week if the VM that has ignored its shutdown must stop last', async () => {
   const guests = { 101: { ...desktop, config: { startup: 'order=1' } }, 110: wiki };
   const program = await makeSite(guests, 'guests: { policy: shutdown }\n', { pve3: {} });
-  assert.deepEqual((await fireTimer(program)).stopped, [110]);
-  assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
+  assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110], staysDue: false });
+  assert.deepEqual(await fireTimer(program, 6), { ...withoutPve2, rebooted: [], staysDue: false });
   program.world.guest(101).shutdownMs = undefined;
-  assert.deepEqual(await fireTimer(program, 21), { ...caughtUp, stopped: [110, 101] });
+  assert.deepEqual(await fireTimer(program, 1), { ...caughtUp, stopped: [110, 101] });
 });
 
 test('makes up for a skipped reboot in the next window, under the same approval', async () => {

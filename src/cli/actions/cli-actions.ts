@@ -103,6 +103,7 @@ import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readScheduleQueue } from '../../engine/schedules/queue.ts';
 import { listRetries } from '../../engine/schedules/retries.ts';
 import { readClusterHoldFile } from '../../engine/safety/cluster-hold.ts';
+import { withoutCompletedMachines } from '../../engine/schedules/retry-scope.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -161,10 +162,11 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       trigger = { kind: 'operator' },
       asApproved = false,
       skipsBlockedWork = false,
+      completedMachines,
       aheadMs,
       onRefresh,
     }) => {
-      const scheduled = await forNewRun(schedule, trigger.kind);
+      const scheduled = withoutCompletedMachines(await forNewRun(schedule, trigger.kind), completedMachines);
       const config = aheadMs === undefined ? scheduled.config : { ...scheduled.config, plannedStartMs: clock.now() + aheadMs };
       const planning = await withKernelPolicy(withoutMaintenanceWindows({ ...scheduled, config }), trigger, undefined, aheadMs);
       const approved = asApproved ? await withApprovedVersions(planning, trigger) : planning;

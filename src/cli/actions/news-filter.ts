@@ -177,7 +177,7 @@ function isSettledByRun({ source, schedule, run, subject }: Alert, state: RunSta
   if (source === 'pause')
     return run === state.run || (state.trigger === 'timer' && state.resumes === 0 && state.pausedRuns?.includes(run ?? '') !== true);
   const { trigger, only, targets, stages, manualNode, rollback, rebootOnly, plan, refused } = state;
-  if (refused !== undefined) return false;
+  if (refused !== undefined || (source === 'result' && state.completedMachines?.includes(subject) === true)) return false;
   const isOwn = schedule === getScheduleName(state) && (trigger === 'timer' || state.schedule !== undefined);
   if (source === 'result') return schedule === undefined ? isWaitingWorkDone(subject, state) : isOwn && trigger === 'timer';
   if (source === 'notice') return isOwn && plan !== undefined && !isEmptyPlan(plan);

@@ -33,8 +33,7 @@ import { recheckAlert } from './recheck-reminders.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
-import { leavesWorkDue } from '../../engine/journal/work-due.ts';
-import { addNextAttempt, listHeldRunMessages } from './schedule-dates.ts';
+import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './schedule-dates.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -112,7 +111,7 @@ export function createNotificationListener(
     }
     notifyNews(async () => {
       const followsUp = [...listJournaledAlarms(state), ...(await alarms.read(state.run))];
-      const dated = leavesWorkDue(state) ? await addNextAttempt(message, runtime) : message;
+      const dated = await addNextAttemptAfterRun(message, state, runtime);
       const result = withOutcomes(followsUp.length === 0 ? dated : { ...dated, followsUp }, state) ?? dated;
       // After an earlier process, somebody may be waiting for the end of the run.
       const delivery = state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due';

@@ -1,4 +1,4 @@
-/** Tells the receivers when the timer returns to work that it could not do. Neither function rejects. */
+/** Tells the receivers when the timer returns to work that it could not do. None of these functions rejects. */
 import type { Runtime } from '../../engine/runtime.ts';
 import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
@@ -8,16 +8,35 @@ import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import { addNotificationFact, toNotificationFacts } from '../../notifications/message-facts.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { leavesWorkDue } from '../../engine/journal/work-due.ts';
+import { findFailedDrain } from '../../engine/records/failed-drain.ts';
+import { getDrainRetryMs } from '../../stages/pve/guest-decisions/drain-retry.ts';
 
-export async function addNextAttempt(message: NotificationMessage, runtime: Runtime | undefined): Promise<NotificationMessage> {
+export async function addNextAttempt(
+  message: NotificationMessage,
+  runtime: Runtime | undefined,
+  notBeforeMs?: number,
+): Promise<NotificationMessage> {
   const add = (value: string): NotificationMessage => addNotificationFact(message, { name: 'next attempt', value });
   try {
-    const next = runtime && (await readNextAttempt(runtime, message.schedule ?? defaultScheduleName));
+    const next = runtime && (await readNextAttempt(runtime, message.schedule ?? defaultScheduleName, notBeforeMs));
     if (next === undefined) return message;
     return add(`${formatWeekdayDateTime(next.atMs)}${next.isRetry ? ', and in each later window until the work is done' : ''}`);
   } catch (error) {
     return add(`unknown (${String(error)})`);
   }
+}
+
+/** Adds the date to the result of a run that has postponed work, left some due, or given up a drain. */
+export async function addNextAttemptAfterRun(
+  message: NotificationMessage,
+  state: RunState,
+  runtime: Runtime | undefined,
+): Promise<NotificationMessage> {
+  if (state.postponed !== undefined || leavesWorkDue(state)) return addNextAttempt(message, runtime);
+  const [failed] = state.nodesDone.flatMap(({ node }) => findFailedDrain(node, state) ?? []);
+  return failed === undefined ? message : addNextAttempt(message, runtime, getDrainRetryMs(failed));
 }
 
 /** Builds a message for each run that would continue now, if the cluster were not on hold. */

@@ -84,7 +84,9 @@ async function approve(
 
 /** An approval that comes too late for one start applies to the next, which may be a month away. */
 function formatApprovalDate(next: NextAttempt | undefined): string {
-  return next === undefined ? '' : ` on ${formatWeekdayDateTime(next.atMs)}`;
+  return next === undefined
+    ? ''
+    : ` on ${formatWeekdayDateTime(next.atMs)}${next.isRetry ? ', a retry of the work that is still due' : ''}`;
 }
 
 /** @throws CommandRefusedError if the timer has no such schedule, so that it would never run the plan. */

@@ -12,6 +12,7 @@ import { cancellingOutput, controlRequestOutput } from '../json/controls.ts';
 import { noRunOutput, notStartedOutput } from '../json/status.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
+import type { CliActions } from '../interfaces.ts';
 
 export function addPauseAndStopCommands(program: Command, session: CliSession): void {
   program
@@ -56,8 +57,10 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
       delivered: false,
       ...(state === undefined ? { phase: 'none' } : { phase: state.phase, run: state.run }),
     });
-  if (state === undefined) session.printNotice('No run is in progress.');
-  else {
+  if (state === undefined) {
+    session.printNotice('No run is in progress.');
+    await printPendingRetries(session, actions);
+  } else {
     const { node } = findDrainedNode(state) ?? {};
     const notice =
       node === undefined
@@ -66,6 +69,14 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
     session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
     if (state.paused?.stopsOtherRuns === true) session.printNotice('Until then, the timer starts no other run.');
     session.exit = Exit.paused;
+  }
+}
+
+async function printPendingRetries(session: CliSession, actions: CliActions): Promise<void> {
+  for (const { name, isRetry, isOnHold, nextRunAtMs } of (await actions.readSchedules({ includesOnlySchedule: true })) ?? []) {
+    if (isRetry !== true || isOnHold === true || nextRunAtMs === undefined) continue;
+    const notice = `the timer retries schedule ${name} on ${formatWeekdayDateTime(nextRunAtMs)}; to drop that retry: proxroll cancel; to stop all scheduled runs: proxroll hold --cluster`;
+    session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
   }
 }
 
@@ -107,16 +118,18 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
   if (lost !== undefined && !(await actions.isServiceActive()))
     return releaseOrphanedDrain(session, actions, lost, { command: 'cancel', json: json === true });
   const printDroppedStart = ({ schedule, dueAtMs, finding }: MissedStart): void => {
-    const notice = `schedule ${schedule} was due on ${formatWeekdayDateTime(dueAtMs)}, and that start is dropped; ${finding.advice}`;
+    const when = dueAtMs > session.environment.clock.now() ? 'was to be retried' : 'was due';
+    const notice = `schedule ${schedule} ${when} on ${formatWeekdayDateTime(dueAtMs)}, and that start is dropped; ${finding.advice}`;
     session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
   };
   if ((await actions.cancel(printDroppedStart, run)) === 'nothing') {
     if (json) session.printJson(noRunOutput, { phase: 'none' });
     session.printNotice('There is no unfinished run.');
-    return;
+    return printPendingRetries(session, actions);
   }
   if (shouldFollow) {
     session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
+    await printPendingRetries(session, actions);
   } else if (json) session.printJson(cancellingOutput, { cancelling: true });
   else session.print('The run is being cancelled. Watch it with: proxroll status --follow');
 }

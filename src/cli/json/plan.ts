@@ -306,7 +306,7 @@ export const plan = named(
     replaces: [optional(replacedRun), 'The unfinished run that a rollback ends first.'],
     endedByRestart: [optional(list(endedWorkloads)), 'The services and containers that will not come back after a restart.'],
     backupJobs: [optional(list(backupJob)), 'The backup jobs for which a turn waits if they are running or due.'],
-    skipsBlockedWork: [flag, 'True if the timer leaves out work on nodes because of an obstacle.'],
+    skipsBlockedWork: [flag, 'True if the timer leaves out work on nodes because of an obstacle, or the completed machines in a retry.'],
     kernelDecisions: [optional(kernelDecisions), 'What was decided about new kernels.'],
   }),
 );

@@ -19,6 +19,7 @@ const unpatchedMachine = object<UnpatchedMachine>({
   why: [text, 'Why it is not fully patched.', { as: 'reason' }],
   remedy: [optional(text), 'What would get it patched.'],
   preventsSuccess: [boolean, 'False for an ordinary cause, such as a hold or a stopped guest.'],
+  isResolved: [flag, 'True if a later run or refresh has ended the problem.'],
 });
 
 const postponement = object<Postponement>({
@@ -61,6 +62,7 @@ export const scheduleStatus = named(
     stages: [optional(texts), 'The stages that limit its runs.'],
     nextRunAtMs: [optional(number), 'When it starts next. It is missing if the timer is off.'],
     isRetry: [flag, 'True if that run makes up for an earlier start, whose work is still due.'],
+    completedMachines: [optional(texts), 'The machines that this retry leaves out.'],
     blockers: [optional(findings), 'Why the timer will refuse that run, whatever the state of the cluster.'],
     missesWindow: [flag, 'True if none of its windows is open at that time.'],
     isOnHold: [flag, 'True if the cluster is still on hold at that time.'],

@@ -320,6 +320,8 @@ type WithRunPurpose = {
   readonly reservations?: readonly Reservation[];
   /** The work on nodes that a run of the timer leaves out. */
   readonly nodeLimits?: readonly NodeLimit[];
+  /** If this is set, the run is a retry by the timer, and leaves out these machines. */
+  readonly completedMachines?: readonly string[];
   /** The named schedule whose settings have been applied. */
   readonly runSchedule?: RunSchedule;
 };

@@ -1,13 +1,14 @@
-/** Decides whether the timer tries a schedule again before its next start. */
+/** Decides whether the timer tries a schedule again before its next start, and for which machines. */
 import type { RunState } from './run-state.ts';
-import { listUnpatchedMachines } from './unpatched-machines.ts';
+import { isSkipExpected, listUnpatchedMachines } from './unpatched-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
+import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { hasTurnFailed, wasTurnSkipped } from './outcome.ts';
+import { listSkippedMachines } from './skipped-machines.ts';
 
 /** Returns true if the run has ended short of its work, for a cause that may pass. */
 export function leavesWorkDue(state: RunState): boolean {
-  // A retry of such a schedule would reboot the same nodes again in every window.
-  if (state.rebootOnly === 'all' && state.nodesDone.some(({ rebooted }) => rebooted)) return false;
   if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return true;
@@ -18,9 +19,43 @@ export function leavesWorkDue(state: RunState): boolean {
   });
 }
 
-/** Such a run has patched no machine. One machine that is cut off must not get the others patched in every window. */
-function hasEveryRefreshFailed({ waves, steps, nodesDone }: RunState): boolean {
-  const refreshes = waves.flatMap((group) => (group.wave === 'refresh' || group.wave === 'refresh-machines' ? group.steps : []));
+/** Lists the machines that wait for the schedule's next start. That includes one whose update has failed, which a retry would disrupt again. */
+export function listCompletedMachines(state: RunState): readonly string[] {
+  const turns = state.nodesDone.filter((turn) =>
+    hasTurnFailed(turn) ? !hasRefreshFailed(turn.node, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
+  );
+  const skips = listSkippedMachines(state).filter(
+    (skip) => skip.isReserved !== true && (isSkippedAsUpToDate(skip) || isSkipExpected(skip)),
+  );
+  const limited = state.nodeLimits?.flatMap(({ nodes }) => nodes) ?? [];
+  return [
+    ...(state.completedMachines ?? []),
+    ...turns.flatMap(({ node }) => (limited.includes(node) ? [] : node)),
+    ...skips.map(({ subject }) => subject),
+    ...limited.filter((node) => findNodeLimit(state, node)?.isLasting === true),
+  ];
+}
+
+/** Lists the machines of the run's plan that a retry would include. */
+export function listDueMachines(state: RunState): readonly string[] {
+  const { nodePlans = [], machines = [], skippedMachines = [] } = state.plan ?? {};
+  const turns = state.plan === undefined ? [] : [...nodePlans, ...machines, ...state.nodesDone];
+  const completed = new Set(listCompletedMachines(state));
+  return [...turns.map(({ node }) => node), ...skippedMachines.map(({ subject }) => subject)].filter((title) => !completed.has(title));
+}
+
+export function hasRefreshFailed(machine: string, state: RunState): boolean {
+  return listRefreshSteps(state).some(({ id, node }) => node === machine && state.steps.get(id)?.status !== 'done');
+}
+
+function listRefreshSteps({ waves }: RunState): RunState['waves'][number]['steps'] {
+  return waves.flatMap((group) => (group.wave === 'refresh' || group.wave === 'refresh-machines' ? group.steps : []));
+}
+
+/** That points to an outage, whereas a single machine that is cut off usually needs a repair. */
+function hasEveryRefreshFailed(state: RunState): boolean {
+  const { steps, nodesDone } = state;
+  const refreshes = listRefreshSteps(state);
   return (
     refreshes.length > 0 &&
     refreshes.every(({ id }) => steps.get(id)?.status !== 'done') &&

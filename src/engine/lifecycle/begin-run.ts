@@ -55,6 +55,7 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
         stages: runtime.onlyStages,
         targets: runtime.targets,
         schedule: runtime.config.runSchedule,
+        completedMachines: runtime.config.completedMachines,
         approved: decision.approved,
         by: options.by,
       }),

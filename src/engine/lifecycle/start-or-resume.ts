@@ -41,6 +41,7 @@ import type { RunSchedule } from '../../model/run/run-schedule.ts';
 import { canBePassed, findRunAhead, holdsUpRequest } from '../schedules/reservations.ts';
 import { describeHoldingRun, getHoldUpAdvice } from '../../model/run/schedule-status.ts';
 import { withReservations } from './other-runs.ts';
+import { withoutCompletedMachines } from '../schedules/retry-scope.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -127,7 +128,8 @@ async function startOrResumeLocked(
     return replacing === undefined
       ? handOverRun(runtime, options, unfinished, unfinished.handover)
       : replaceRunWithRollback(runtime, options, replacing, unfinished);
-  const scheduled = withSchedule(runtime, unfinished === undefined ? schedule : unfinished.schedule);
+  const remaining = withoutCompletedMachines(runtime, (unfinished ?? turn).completedMachines);
+  const scheduled = withSchedule(remaining, unfinished === undefined ? schedule : unfinished.schedule);
   const timed = mayIgnoreMaintenanceWindows(trigger, unfinished) ? withoutMaintenanceWindows(scheduled) : scheduled;
   const admitted = await withApprovedVersions(await withKernelPolicy(timed, trigger, unfinished), trigger, unfinished);
   if (unfinished !== undefined) return resumeRun(withOriginalOptions(admitted, unfinished), options, unfinished, 'resume');

@@ -16,10 +16,12 @@ import { findScheduleOfRun } from '../schedules/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { hasRefreshFailed } from '../journal/work-due.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
   if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
+  if (state.completedMachines?.includes(record.title) === true) return record;
   if (result === undefined && state.phase === 'abandoned') return record;
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && subject === record.title) === true)
     return record;
@@ -162,7 +164,11 @@ function describeTurn(
   );
   const sinceMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
   const fault = { ...texts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
-  return { fault, advised: copies.length === 0 ? record : { ...record, copies } };
+  const isRefreshFailure = hasRefreshFailed(record.title, state);
+  return {
+    fault: isRefreshFailure ? { ...fault, isRefreshFailure } : fault,
+    advised: copies.length === 0 ? record : { ...record, copies },
+  };
 }
 
 function findSchedule({ schedule, trigger }: RunState): string | undefined {

@@ -7,10 +7,10 @@ const maxInterruptions = 3;
 const findCauseAdvice = 'find the cause, such as a lack of memory: journalctl -u proxroll';
 
 /** Puts the start at the end of the queue, so that it cannot starve the others. A newer start of its schedule takes its place. */
-export function requeueInterruptedStart(queue: ScheduleQueue, { name, dueAtMs, interruptions = 0 }: QueuedStart): ScheduleQueue {
+export function requeueInterruptedStart(queue: ScheduleQueue, { name, dueAtMs, isRetry, interruptions = 0 }: QueuedStart): ScheduleQueue {
   const newer = queue.waiting.find((entry) => entry.name === name);
   const others = queue.waiting.filter((entry) => entry !== newer);
-  return { ...queue, waiting: [...others, newer ?? { name, dueAtMs, interruptions: interruptions + 1 }] };
+  return { ...queue, waiting: [...others, newer ?? { name, dueAtMs, ...(isRetry && { isRetry }), interruptions: interruptions + 1 }] };
 }
 
 /** Returns the reason to refuse a start that has been interrupted too often. */

@@ -14,8 +14,12 @@ export interface NextAttempt {
   readonly isRetry: boolean;
 }
 
-/** Returns `undefined` if no date can be promised, for example because the timer is off or a hold has no end. */
-export async function readNextAttempt(environment: ScheduleEnvironment, name: string): Promise<NextAttempt | undefined> {
+/**
+ * Returns `undefined` if no date can be promised, for example because the timer is off or a hold has no end.
+ *
+ * @param notBeforeMs - An earlier regular start would leave the work out.
+ */
+export async function readNextAttempt(environment: ScheduleEnvironment, name: string, notBeforeMs = 0): Promise<NextAttempt | undefined> {
   const { config, ports } = environment;
   const schedule = findSchedule(config, name);
   const queue = await readScheduleQueue(ports.store);
@@ -26,6 +30,6 @@ export async function readNextAttempt(environment: ScheduleEnvironment, name: st
   if (retry !== undefined && !isHeldAt(hold, retry.dueAtMs)) return { atMs: retry.dueAtMs, isRetry: true };
   if (timer.hasOtherTimes) return undefined;
   const findNextMs = (afterMs: number): number => findNextStartMs(schedule.times, config.time_zone, afterMs) ?? Infinity;
-  const atMs = findFirstUnheldMs(hold, findNextMs(ports.clock.now()), findNextMs);
+  const atMs = findFirstUnheldMs(hold, findNextMs(Math.max(ports.clock.now(), notBeforeMs)), findNextMs);
   return Number.isFinite(atMs) && getConfiguredWindowStatus(schedule.config, atMs).kind !== 'closed' ? { atMs, isRetry: false } : undefined;
 }

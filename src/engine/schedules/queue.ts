@@ -12,6 +12,7 @@ const wakeTimePath = 'wake-at';
 const startSchema = z.object({
   name: z.string(),
   dueAtMs: z.number(),
+  isRetry: z.literal(true).optional(),
   /** How often the service has ended during this start's turn, before its run had begun. */
   interruptions: z.number().optional(),
 });
@@ -20,6 +21,8 @@ const unservedStartSchema = z.object({
   name: z.string(),
   /** When the start was last tried or found to be missed, or when its run ended. */
   triedAtMs: z.number(),
+  /** The runs since this time belong to the start. */
+  firstTriedAtMs: z.number().optional(),
 });
 
 const queueSchema = z.object({

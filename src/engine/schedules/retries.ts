@@ -11,16 +11,17 @@ import { findNextStartMs, listStartsMs } from '../../model/time/schedule-times.t
 import type { StateStore } from '../../ports/store.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
-import { leavesWorkDue } from '../journal/work-due.ts';
+import { leavesWorkDue, listCompletedMachines, listDueMachines } from '../journal/work-due.ts';
 import { readApprovalFile } from '../planning/approval-file.ts';
 import { settleUsedApproval } from '../planning/approval.ts';
 import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
 import { findScheduleOfRun } from './holding-run.ts';
 import type { QueuedStart, ScheduleQueue, UnservedStart } from './queue.ts';
+import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 
 type WorkState =
   | { readonly kind: 'settled' | 'in-progress' }
-  | { readonly kind: 'due'; readonly triedAtMs: number; readonly restoresApproval: boolean };
+  | { readonly kind: 'due'; readonly triedAtMs: number; readonly restoresApproval: boolean; readonly completed: readonly string[] };
 
 /** Returns when the next window opens, or `undefined` if there is none or the schedule starts by the end of that window anyway. */
 export function findRetryMs({ times, config }: Schedule, triedAtMs: number): number | undefined {
@@ -32,11 +33,17 @@ export function findRetryMs({ times, config }: Schedule, triedAtMs: number): num
 }
 
 /** A start outside its schedule's windows was never allowed, so it leaves nothing due. */
-export function addUnservedStart(queue: ScheduleQueue, { name, dueAtMs }: QueuedStart, config: Config, nowMs: number): ScheduleQueue {
+export function addUnservedStart(
+  queue: ScheduleQueue,
+  { name, dueAtMs, isRetry }: QueuedStart,
+  config: Config,
+  nowMs: number,
+): ScheduleQueue {
   const schedule = findSchedule(config, name);
   if (schedule === undefined || getConfiguredWindowStatus(schedule.config, dueAtMs).kind === 'closed') return queue;
   const { unserved = [] } = removeUnservedStarts(queue, [name]);
-  return { ...queue, unserved: [...unserved, { name, triedAtMs: nowMs }] };
+  const earlier = isRetry && queue.unserved?.find((start) => start.name === name);
+  return { ...queue, unserved: [...unserved, { name, triedAtMs: nowMs, firstTriedAtMs: earlier?.firstTriedAtMs ?? nowMs }] };
 }
 
 export function removeUnservedStarts(queue: ScheduleQueue, names: readonly string[]): ScheduleQueue {
@@ -46,14 +53,27 @@ export function removeUnservedStarts(queue: ScheduleQueue, names: readonly strin
 /** Lists the next attempt of each schedule whose work is due and not queued yet. Its time may have passed. */
 export async function listRetries(store: StateStore, config: Config, queue: ScheduleQueue): Promise<readonly QueuedStart[]> {
   const retries: QueuedStart[] = [];
-  for (const { name, triedAtMs } of queue.unserved ?? []) {
+  for (const unserved of queue.unserved ?? []) {
+    const { name } = unserved;
     const schedule = findSchedule(config, name);
     if (schedule === undefined || queue.waiting.some((start) => start.name === name)) continue;
-    const work = await readWorkState(store, schedule, triedAtMs);
+    const work = await readWorkState(store, schedule, unserved);
     const dueAtMs = work.kind === 'due' ? findRetryMs(schedule, work.triedAtMs) : undefined;
-    if (dueAtMs !== undefined) retries.push({ name, dueAtMs });
+    if (dueAtMs !== undefined) retries.push({ name, dueAtMs, isRetry: true });
   }
   return retries;
+}
+
+/** Lists the machines that a retry of this schedule leaves out. */
+export async function readCompletedMachines(
+  store: StateStore,
+  config: Config,
+  queue: ScheduleQueue,
+  name: string,
+): Promise<readonly string[]> {
+  const [schedule, unserved] = [findSchedule(config, name), queue.unserved?.find((start) => start.name === name)];
+  const work = schedule && unserved && (await judgeLaterRuns(store, schedule, unserved));
+  return work?.kind === 'due' ? work.completed : [];
 }
 
 /** Applies the runs that have ended to the unserved starts and their approvals. The caller must hold the run lock, and save the result. */
@@ -61,23 +81,28 @@ export async function settleUnservedStarts(store: StateStore, config: Config, qu
   const unserved: UnservedStart[] = [];
   for (const start of queue.unserved ?? []) {
     const schedule = findSchedule(config, start.name);
-    const work = schedule && (await readWorkState(store, schedule, start.triedAtMs));
+    const work = schedule && (await readWorkState(store, schedule, start));
     // A manual run may use another configuration file, so an unknown schedule need not have been removed.
     if (work === undefined || work.kind === 'in-progress') unserved.push(start);
     else await settleUsedApproval(store, start.name, work.kind === 'due' && work.restoresApproval ? 'restore' : 'delete');
-    if (work?.kind === 'due') unserved.push({ name: start.name, triedAtMs: work.triedAtMs });
+    if (work?.kind === 'due') unserved.push({ ...start, triedAtMs: work.triedAtMs });
   }
-  return { ...queue, unserved };
+  const waiting = queue.waiting.filter(({ name, isRetry }) => isRetry !== true || unserved.some((start) => start.name === name));
+  return { ...queue, waiting, unserved };
 }
 
-async function readWorkState(store: StateStore, schedule: Schedule, triedAtMs: number): Promise<WorkState> {
-  const work = await judgeLaterRuns(store, schedule, triedAtMs);
+async function readWorkState(store: StateStore, schedule: Schedule, start: UnservedStart): Promise<WorkState> {
+  const work = await judgeLaterRuns(store, schedule, start);
   if (work.kind !== 'due' || !triggerRequiresPlanApproval({ kind: 'timer' }, schedule.config)) return work;
   const used = work.restoresApproval ? await readApprovalFile(store, schedule.name, 'used') : undefined;
   return (used ?? (await readApprovalFile(store, schedule.name))) === undefined ? { kind: 'settled' } : work;
 }
 
-async function judgeLaterRuns(store: StateStore, schedule: Schedule, triedAtMs: number): Promise<WorkState> {
+async function judgeLaterRuns(
+  store: StateStore,
+  schedule: Schedule,
+  { triedAtMs, firstTriedAtMs = triedAtMs }: UnservedStart,
+): Promise<WorkState> {
   const headers = await listRunHeaders(store);
   const newest = headers.filter((header) => findScheduleOfRun(header) === schedule.name).at(-1);
   const stored = newest && (await readRun(store, newest.run));
@@ -89,10 +114,14 @@ async function judgeLaterRuns(store: StateStore, schedule: Schedule, triedAtMs: 
     (header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true && (header.beganAtMs ?? 0) > triedAtMs,
   );
   if ((await findLastSuccess(store, fullRuns)) !== undefined) return { kind: 'settled' };
+  const own = state !== undefined && state.lastAtMs > firstTriedAtMs ? state : undefined;
+  const byHand = await listMachinesPatchedByHand(store, headers, own?.beganAtMs ?? firstTriedAtMs, schedule.config.upgrade === 'none');
+  if (own !== undefined && isCaughtUp(listDueMachines(own), byHand)) return { kind: 'settled' };
+  const completed = [...new Set([...(own === undefined ? [] : listCompletedMachines(own)), ...byHand])].sort();
   if (state === undefined || state.lastAtMs <= triedAtMs || state.refused !== undefined)
-    return { kind: 'due', triedAtMs, restoresApproval: false };
+    return { kind: 'due', triedAtMs, restoresApproval: false, completed };
   if (!leavesWorkDue(state)) return { kind: 'settled' };
-  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval: keepsApproval(schedule, state) };
+  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval: keepsApproval(schedule, state), completed };
 }
 
 /** A node that is always skipped must not keep the schedule's later starts to old versions, so that approval ends with the last retry. */

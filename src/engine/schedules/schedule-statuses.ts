@@ -21,9 +21,14 @@ import { readScheduleQueue } from './queue.ts';
 import { listUnreportedStarts, readLastFailedStart } from './failed-starts.ts';
 import { readResumeTimeMs } from './unfinished-runs.ts';
 import { findFirstUnheldMs, isHeldAt, type ClusterHold } from '../../model/cluster/hold.ts';
-import { isLastScheduleRemoved, noScheduleFinding } from './missed-starts.ts';
-import { listRetries } from './retries.ts';
+import { noScheduleFinding } from './missed-starts.ts';
+import { listRetries, readCompletedMachines } from './retries.ts';
 import type { ScheduleEnvironment } from './timer-state.ts';
+import { findMachineRecord, listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
+import { listDueMachines } from '../journal/work-due.ts';
+import { readMachineRecords } from '../records/record-store.ts';
+import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
+import { isTimerWithoutSchedule } from './update-queue.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
 const staleGraceMs = 86_400_000;
@@ -55,7 +60,12 @@ export async function readScheduleStatuses(
     const lastRun = await readNewestState(store, runs);
     const lastSuccessAtMs = (await findLastSuccess(store, runs))?.lastAtMs;
     const firstSeenAtMs = Math.min(runs[0]?.beganAtMs ?? Infinity, schedulesSinceMs[name] ?? Infinity);
-    const dueSinceMs = Math.max(lastSuccessAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
+    const remaining = lastRun === undefined ? [] : listRemainingMachines(lastRun);
+    const hasRemaining = lastRun !== undefined && remaining.length > 0;
+    const byHand = hasRemaining ? await listMachinesPatchedByHand(store, headers, lastRun.beganAtMs, own.upgrade === 'none') : [];
+    const records = hasRemaining ? await readMachineRecords(store) : [];
+    const servedAtMs = isCaughtUp(remaining, byHand) ? lastRun?.lastAtMs : lastSuccessAtMs;
+    const dueSinceMs = Math.max(servedAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
     const dueAtMs = Number.isFinite(dueSinceMs) ? findNextStartMs(times, config.time_zone, dueSinceMs) : undefined;
     const retry = isServiceActive && queue.starting?.name === name ? undefined : retries.find((entry) => entry.name === name);
     const nextRunAtMs = retry?.dueAtMs ?? (isTimerOn ? findNextStartMs(times, config.time_zone, clock.now()) : undefined);
@@ -76,13 +86,14 @@ export async function readScheduleStatuses(
         stages: settings?.stages,
         nextRunAtMs,
         isRetry: retry && (true as const),
-        blockers: isTimerOn && isLastScheduleRemoved(queue, config) ? [noScheduleFinding] : undefined,
+        completedMachines: retry && (await readCompletedMachines(store, config, queue, name)),
+        blockers: isTimerOn && (await isTimerWithoutSchedule(environment, queue)) ? [noScheduleFinding] : undefined,
         missesWindow:
           nextRunAtMs !== undefined && getConfiguredWindowStatus(own, nextRunAtMs).kind === 'closed' ? (true as const) : undefined,
         isOnHold: nextRunAtMs !== undefined && isHeldAt(hold, nextRunAtMs) ? (true as const) : undefined,
         resumesAtMs: Number.isFinite(resumesAtMs) ? resumesAtMs : undefined,
         queuedSinceMs: queue.waiting.find((entry) => entry.name === name)?.dueAtMs,
-        lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive)),
+        lastRun: lastRun && summarizeRun(markIfInterrupted(lastRun, isServiceActive), byHand, records),
         lastSuccessAtMs,
         staleAtMs: dueAtMs === undefined ? undefined : getStaleTimeMs(dueAtMs, lastRun, runConfig),
         approval: requiresApproval ? await readApproval(store, name) : undefined,
@@ -116,7 +127,7 @@ function getStaleTimeMs(dueAtMs: number, lastRun: RunState | undefined, config: 
 export function followTimer(status: ScheduleStatus, timerStartMs: number | undefined): ScheduleStatus {
   if (timerStartMs === undefined || timerStartMs === status.nextRunAtMs) return status;
   if (status.isRetry === true && (status.nextRunAtMs ?? Infinity) < timerStartMs) return status;
-  const { staleAtMs: _stale, missesWindow: _window, isOnHold: _hold, isRetry: _retry, blockers: _blockers, ...rest } = status;
+  const { staleAtMs: _stale, missesWindow: _window, isOnHold: _hold, isRetry: _retry, completedMachines: _completed, ...rest } = status;
   return { ...rest, times: ['as set in proxroll.timer'], nextRunAtMs: timerStartMs };
 }
 
@@ -127,13 +138,31 @@ async function readNewestState(store: StateStore, runs: readonly RunHeader[]): P
   return stored?.readable === true ? stored.state : undefined;
 }
 
-function summarizeRun(state: RunState): LastScheduleRun {
-  const unpatched = state.phase === 'finished' ? listUnpatchedMachines(state) : [];
+/** Lists the machines that keep an ended run from being a success. */
+function listRemainingMachines(state: RunState): readonly string[] {
+  if (!isRunOver(state) || state.plan === undefined) return [];
+  const faulty = listUnpatchedMachines(state).flatMap(({ subject, preventsSuccess }) => (preventsSuccess ? subject : []));
+  return state.phase === 'finished' ? faulty : [...faulty, ...listDueMachines(state)];
+}
+
+/** A reserved machine never had an open problem. */
+function hasProblemEnded(title: string, { plan }: RunState, records: readonly MachineRecord[]): boolean {
+  if (plan?.skippedMachines.some(({ subject, isReserved }) => subject === title && isReserved === true) === true) return false;
+  const record = findMachineRecord(records, title);
+  return record?.unfinished?.length === 0 && listUnpassedTurns(record).length === 0;
+}
+
+function summarizeRun(state: RunState, patchedByHand: readonly string[], records: readonly MachineRecord[]): LastScheduleRun {
+  const unpatched = (state.phase === 'finished' ? listUnpatchedMachines(state) : []).map((machine) =>
+    patchedByHand.includes(machine.subject) || (machine.preventsSuccess && hasProblemEnded(machine.subject, state, records))
+      ? { ...machine, isResolved: true as const }
+      : machine,
+  );
   return {
     run: state.run,
     outcome: getRunOutcome(state),
     atMs: state.lastAtMs,
-    ...omitUndefined({ postponed: isRunOver(state) ? state.postponed : undefined }),
+    ...omitUndefined({ postponed: isRunOver(state) && !isCaughtUp(listDueMachines(state), patchedByHand) ? state.postponed : undefined }),
     ...(hadNothingToDo(state) ? { hadNothingToDo: true } : {}),
     ...(unpatched.length === 0 ? {} : { unpatched }),
   };

@@ -27,7 +27,7 @@ import { describeMissedStart, describeUnmatchedStart, findWindowEndMs, isLastSch
 import { hasWakeTime, nextStartMarkerPath, readScheduleQueue, saveScheduleQueue, saveWakeTime, type ScheduleQueue } from './queue.ts';
 import { readUnfinishedRunFacts, recordResumeAttempt } from './unfinished-runs.ts';
 import { recordFailedStarts } from './failed-starts.ts';
-import { addUnservedStart, listRetries, removeUnservedStarts, settleUnservedStarts } from './retries.ts';
+import { addUnservedStart, listRetries, readCompletedMachines, removeUnservedStarts, settleUnservedStarts } from './retries.ts';
 import { getLocalShell } from './timer-state.ts';
 import { addStartsAndRetries, listExpiredStarts, updateQueue } from './update-queue.ts';
 
@@ -38,6 +38,8 @@ export interface ScheduleTurn {
   readonly resumes?: string;
   /** Its settings, unless it is the default schedule. */
   readonly schedule?: RunSchedule;
+  /** If this is set, the run is a retry, and leaves these machines out. */
+  readonly completedMachines?: readonly string[];
   /** If this is set, the start must be refused for this reason. */
   readonly refusal?: Finding;
   /** If this is set, the paused run stays as it is, and has kept these schedules from starting. */
@@ -90,6 +92,7 @@ export async function takeScheduleTurn(
         begins: start.name,
         ...omitUndefined({
           schedule: findSchedule(config, start.name)?.settings,
+          completedMachines: start.isRetry && (await readCompletedMachines(store, config, queue, start.name)),
           refusal: isRemoved ? noScheduleFinding : checkStartRetryLimit(start),
         }),
       };

@@ -55,18 +55,28 @@ export async function updateQueue(
   const failed = (await readFailedStarts(ports.store, config)).filter(({ dueAtMs }) => dueAtMs > (stored.checkedAtMs ?? nowMs));
   const unexplained = lost.filter(({ schedule }) => !failed.some((start) => start.schedule === schedule));
   const missed = [...expired, ...[...failed, ...unexplained].filter(isUnreplaced)];
-  return { queue: await keepDue(environment, { ...queue, waiting }, stored.unserved === undefined ? [] : missed), due, missed };
+  // A retry that also stands for a lost start covers every machine again.
+  const unserved = queue.unserved?.map((start) =>
+    [...failed, ...lost].some(({ schedule }) => schedule === start.name) ? { ...start, firstTriedAtMs: nowMs } : start,
+  );
+  const kept = await keepDue(environment, { ...queue, unserved }, stored.unserved === undefined ? [] : missed);
+  return { queue: { ...kept, waiting }, due, missed };
 }
 
 /** Only a start by the timer is sure to have read the timer's configuration file. */
 async function followConfiguration(environment: ScheduleEnvironment, queue: ScheduleQueue): Promise<ScheduleQueue> {
   const { config } = environment;
-  const isRemoved = isLastScheduleRemoved(queue, config) && (await readTimerState(environment))?.hasOtherTimes !== true;
+  const isRemoved = await isTimerWithoutSchedule(environment, queue);
   return {
     ...queue,
     hadNamedSchedules: hasNamedSchedules(config) || isRemoved,
     unserved: queue.unserved?.filter(({ name }) => findSchedule(config, name) !== undefined),
   };
+}
+
+/** Returns true if the timer refuses every start, because the last schedule has been removed and no drop-in gives it other times. */
+export async function isTimerWithoutSchedule(environment: ScheduleEnvironment, queue: ScheduleQueue): Promise<boolean> {
+  return isLastScheduleRemoved(queue, environment.config) && (await readTimerState(environment))?.hasOtherTimes !== true;
 }
 
 /** Every start of the timer is the only schedule's, also at a time from a drop-in, unless proxroll may have asked for that start. */
@@ -102,8 +112,10 @@ async function keepDue(environment: ScheduleEnvironment, queue: ScheduleQueue, m
   const { config, ports } = environment;
   const hold = missed.length === 0 ? undefined : await readClusterHoldFile(getLocalShell(environment));
   return missed.reduce((result, { schedule: name, dueAtMs, isFinal }) => {
-    const others = removeUnservedStarts(result, [name]);
-    return isFinal === true || isHeldAt(hold, dueAtMs) ? others : addUnservedStart(others, { name, dueAtMs }, config, ports.clock.now());
+    if (isFinal === true || isHeldAt(hold, dueAtMs)) return removeUnservedStarts(result, [name]);
+    const retry = queue.waiting.find((start) => start.name === name && start.isRetry === true);
+    const base = retry === undefined ? removeUnservedStarts(result, [name]) : result;
+    return addUnservedStart(base, retry ?? { name, dueAtMs }, config, ports.clock.now());
   }, queue);
 }
 

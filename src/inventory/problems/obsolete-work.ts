@@ -5,6 +5,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
+import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 
 /** Excluding a machine ends a skip, but a failure is only no longer watched. */
 export function endObsoleteWork(
@@ -28,10 +29,22 @@ export function endObsoleteWork(
   };
   return {
     ...record,
-    unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...work, isUnwatched })),
+    unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...updateCause(work, row, record), isUnwatched })),
     unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
     // The package lists of such a machine are no longer refreshed.
     ...(isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? { repositoryFault: undefined, outage: undefined } : {}),
+  };
+}
+
+/** The work stays open after an outage of the repositories, but there is nothing left to repair. */
+function updateCause(work: UnfinishedWork, row: InventoryRow | undefined, { repositoryFault, outage }: MachineRecord): UnfinishedWork {
+  const refresh = row?.lastListRefresh;
+  if (work.isRefreshFailure !== true || refresh === undefined || refresh.atMs <= work.sinceMs) return work;
+  if ((refresh.error ?? repositoryFault ?? outage) !== undefined) return work;
+  return {
+    ...work,
+    cause: 'its package lists could not be refreshed then; that has worked since, and its updates wait for the next run',
+    advice: [{ text: 'to catch up now', command: `proxroll run${formatScheduleOption(work.schedule)} --now` }],
   };
 }
 

@@ -2,7 +2,9 @@
 import { z } from 'zod';
 
 export const failedDrainSchema = z.object({
+  /** When its run began. */
   atMs: z.number(),
+  wasRetry: z.literal(true).optional(),
   headline: z.string(),
   advice: z.string(),
   /** The guests that did not leave, each with its evacuation method and its lock at that time. */

@@ -34,6 +34,8 @@ export const unfinishedWorkSchema = turnFaultSchema.extend({
   work: z.enum(['packages', 'command']),
   result: z.enum(['damaged', 'failed', 'skipped']),
   schedule: z.string().optional(),
+  /** True if the cause is that the package lists could not be refreshed. */
+  isRefreshFailure: z.literal(true).optional(),
 });
 export type UnfinishedWork = Readonly<z.infer<typeof unfinishedWorkSchema>>;
 

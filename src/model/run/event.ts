@@ -46,6 +46,8 @@ export type RunEvent =
       readonly targets?: RunTargets;
       /** The named schedule whose settings the run uses, whether the timer or `--schedule` started it. */
       readonly schedule?: RunSchedule;
+      /** If this is set, the run is a retry by the timer, and leaves out these machines. */
+      readonly completedMachines?: readonly string[];
       /** The digest of the plan that was approved or confirmed. The run pauses instead of doing more than that plan. */
       readonly approved?: string;
       /**

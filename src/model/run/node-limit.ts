@@ -14,7 +14,7 @@ export interface NodeLimit {
   readonly headline: string;
   readonly evidence: string;
   readonly advice: string;
-  /** True if the obstacle is part of the cluster's set-up, so that an early retry would meet it again. */
+  /** True if the node waits for a regular start, because the obstacle is part of the set-up, or a retry would interrupt other guests. */
   readonly isLasting?: true;
   /** The guests that did not leave, if the run has tried to drain the node. */
   readonly stuckGuests?: FailedDrain['guests'];

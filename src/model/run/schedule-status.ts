@@ -15,6 +15,8 @@ export interface ScheduleStatus {
   readonly nextRunAtMs?: number;
   /** True if that run makes up for an earlier start, whose work is still due. */
   readonly isRetry?: true;
+  /** The machines that this retry leaves out. */
+  readonly completedMachines?: readonly string[];
   /** Why the timer will refuse that run, whatever the state of the cluster. */
   readonly blockers?: readonly Finding[];
   /** True if that run will not start, because none of the schedule's windows is open then. */
@@ -55,6 +57,8 @@ export interface UnpatchedMachine {
   readonly remedy?: string;
   /** False if the cause is an ordinary one, such as a hold or a stopped guest. */
   readonly preventsSuccess: boolean;
+  /** True if a later run or refresh has ended the problem. */
+  readonly isResolved?: true;
 }
 
 export interface FailedScheduleStart {

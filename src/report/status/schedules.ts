@@ -44,12 +44,15 @@ export function describeLastResult({ outcome, hadNothingToDo }: NonNullable<Sche
 export function formatNextRunNote({
   isOnHold,
   isRetry,
+  completedMachines = [],
 }: {
   readonly isOnHold?: true | undefined;
   readonly isRetry?: true | undefined;
+  readonly completedMachines?: readonly string[] | undefined;
 }): string {
   if (isOnHold === true) return ', skipped because of the hold';
-  return isRetry === true ? ', to retry the work that is still due' : '';
+  const without = completedMachines.length === 0 ? '' : `, without ${formatTruncatedList(completedMachines)}`;
+  return isRetry === true ? `, to retry the work that is still due${without}` : '';
 }
 
 export function describeQueuedStart(dueAtMs: number): string {
@@ -59,9 +62,11 @@ export function describeQueuedStart(dueAtMs: number): string {
 /** Lists what keeps the schedule from running or from patching a machine, apart from the open problems. The most direct cause comes first. */
 export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open: readonly MachineProblem[]): readonly ScheduleProblem[] {
   const { name, heldUpBy, notStarted, missesWindow, lastRun, staleAtMs = 0 } = status;
-  const unpatched =
-    lastRun?.unpatched?.filter(({ subject }) => !isSkipReported(open, subject) && !isTurnReported(open, subject, lastRun.run)) ?? [];
-  const hasFault = lastRun?.unpatched?.some(({ preventsSuccess }) => preventsSuccess) === true;
+  const unresolved = lastRun?.unpatched?.filter(({ isResolved }) => isResolved !== true) ?? [];
+  const unpatched = unresolved.filter(
+    ({ subject }) => !isSkipReported(open, subject) && !isTurnReported(open, subject, lastRun?.run ?? ''),
+  );
+  const hasFault = unresolved.some(({ preventsSuccess }) => preventsSuccess);
   const problems: ScheduleProblem[] = [];
   if (heldUpBy !== undefined)
     problems.push({ kind: 'held up', text: `no run starts during ${describeHoldingRun(heldUpBy)}`, advice: getHoldUpAdvice(heldUpBy) });

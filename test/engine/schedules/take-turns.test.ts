@@ -307,6 +307,6 @@ for (const [what, end, isWithdrawn, isRetried] of [
     await clock.drive(journal.record({ type: 'run.abandoned', outstanding: [], ...end }));
     service.files.set('wake-at', '0\n');
     assert.equal(await service.start('06:30'), 'not-due');
-    assert.deepEqual(await service.start('08:00'), isRetried ? { begins: 'default' } : 'not-due');
+    assert.deepEqual(await service.start('08:00'), isRetried ? { begins: 'default', completedMachines: [] } : 'not-due');
     assert.deepEqual([service.files.has('approved.json'), service.files.has('used-approval.json')], [isRetried, false]);
   });

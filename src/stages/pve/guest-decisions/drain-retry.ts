@@ -1,6 +1,6 @@
 /**
  * Keeps the timer from interrupting a node's other guests again for a drain that has failed. The guests that were stuck go first and alone.
- * If they cannot, the drain waits until one of them has changed, or for four weeks, because a repair inside a guest leaves no trace.
+ * If they cannot, the drain waits for a regular start of its schedule, and is tried at most weekly unless one of them has changed.
  */
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -15,8 +15,25 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { findStorageServer } from './open-shutdown.ts';
 import { isGuestReadyToEvacuate } from './start-order.ts';
 
-/** This is a day less than four weeks, so that it is over when the same schedule starts again. */
-const retryDelayMs = 27 * 24 * 60 * 60_000;
+/** This is less than a week, so that it is over when a weekly schedule starts again. */
+const retryDelayMs = 6.5 * 24 * 60 * 60_000;
+const delayReason = 'another attempt would interrupt other guests first, so the timer makes one only at a regular start, at most weekly';
+
+/** An attempt in a retry belongs to an earlier start, so it does not cost the next one. */
+export function getDrainRetryMs({ atMs, wasRetry }: FailedDrain): number {
+  return wasRetry === true ? atMs : atMs + retryDelayMs;
+}
+
+/**
+ * Keeps a drain that has just failed out of the retries, if they would interrupt other guests.
+ *
+ * @param cluster - The cluster as it was before the drain.
+ */
+export function delayDisruptiveDrain(node: string, limit: NodeLimit, cluster: ClusterState, config: Config): NodeLimit {
+  const stuck = listActiveGuests(cluster, node).filter((guest) => limit.stuckGuests?.some(({ vmid }) => vmid === guest.vmid));
+  if (stuck.length === 0 || !wouldInterruptOthersFirst(node, stuck, cluster, config)) return limit;
+  return { ...limit, evidence: limit.evidence === '' ? delayReason : `${limit.evidence}; ${delayReason}`, isLasting: true };
+}
 
 /** Lists the guests that are still as they were when the drain failed. */
 export function listStuckGuests(
@@ -48,12 +65,11 @@ export function listDelayedDrains(
 ): readonly NodeLimit[] {
   return cluster.nodes.flatMap(({ name }): readonly NodeLimit[] => {
     const failed = findMachineRecord(records, name)?.failedDrain;
-    if (failed === undefined || Math.abs(cluster.takenAtMs - failed.atMs) >= retryDelayMs) return [];
+    if (failed === undefined || cluster.takenAtMs >= getDrainRetryMs(failed) || cluster.takenAtMs < failed.atMs - retryDelayMs) return [];
     const stuck = listStuckGuests(name, failed, cluster, config);
     if (stuck.length === 0 || !wouldInterruptOthersFirst(name, stuck, cluster, config)) return [];
     if (!buildPlan().nodePlans.some(({ node, steps }) => node === name && getDrainScope(steps) !== 'none')) return [];
-    const evidence = 'another attempt would interrupt other guests first, so the timer makes one only every four weeks';
-    return [{ nodes: [name], skips: 'reboot', headline: failed.headline, evidence, advice: failed.advice }];
+    return [{ nodes: [name], skips: 'reboot', headline: failed.headline, evidence: delayReason, advice: failed.advice, isLasting: true }];
   });
 }
 

@@ -8,6 +8,8 @@ import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.t
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
+  if (config.completedMachines?.includes(node.name) === true)
+    return { why: 'a retry covers only the work that is still due', remedy: `proxroll run --node ${node.name}`, isExpected: true };
   const limit = findNodeLimit(config, node.name);
   if (limit !== undefined && limit.skips !== 'reboot') return { why: describeObstacle(limit), remedy: limit.advice };
   if (isNodeExcluded(config, node.name))

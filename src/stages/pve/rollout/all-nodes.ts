@@ -119,11 +119,12 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
 }
 
 async function takeTurn(node: string, context: RunContext, wasPaused: boolean): Promise<void> {
+  const before = context.getClusterState();
   try {
     await (node === context.runtime.config.manualNode ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
   } catch (error) {
     await callOffHaMaintenanceBeforeDrain(error, node, context);
-    if (await tryLimitTurn(error, node, context)) await takeTurn(node, context, false);
+    if (await tryLimitTurn(error, node, before, context)) await takeTurn(node, context, false);
     else if (!(await tryAbandonNode(error, node, context))) throw await learnFromError(error, node, context);
   }
 }

@@ -19,13 +19,15 @@ import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
 import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { delayDisruptiveDrain } from '../guest-decisions/drain-retry.ts';
 
 /** Returns true if the turn has got a stricter limit, and may be tried again. */
-export async function tryLimitTurn(error: unknown, node: string, context: RunContext): Promise<boolean> {
+export async function tryLimitTurn(error: unknown, node: string, beforeTurn: ClusterState, context: RunContext): Promise<boolean> {
   if (!(error instanceof PauseError) || context.state().trigger !== 'timer' || !isSafeToGiveUp(node, context)) return false;
   const limit =
     error instanceof ChecksBlockedError ? findLimitForChecks(error, node, context) : await findLimitForDrain(error, node, context);
-  if (limit !== undefined) await context.record(toNodeLimitEvent(limit));
+  if (limit !== undefined) await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
   return limit !== undefined;
 }
 

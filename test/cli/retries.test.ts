@@ -1,0 +1,86 @@
+/** Tests which machines a retry covers, what ends it, and what the owner is told about it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TimerSite } from './timer-site.ts';
+import { Repositories } from '../year/repositories.ts';
+
+const monthly = 'schedule: first sunday 04:00\nwindows: sun 04:00-08:00\n';
+const nodes = { pve1: {}, pve2: { newKernel: '6.14.11-9-pve' }, pve3: {} };
+const locked = { name: 'db', on: 'pve2', lock: 'backup' };
+
+async function listTurns(site: TimerSite, time: string): Promise<readonly string[]> {
+  const turns: string[] = [];
+  site.program.onRunEvent = (event) => void (event.type === 'node.done' && turns.push(event.node));
+  await site.fire(time);
+  return turns.sort();
+}
+
+async function skipRebootOfPve2(): Promise<TimerSite> {
+  const site = await TimerSite.make(monthly, { nodes, guests: { 120: locked } });
+  await site.fire('04-05 04:00');
+  site.program.world.guest(120).lock = undefined;
+  await site.advanceTo('04-05 05:00');
+  return site;
+}
+
+test('retries leave out the completed machines, also after a missed one, and the next start has them all', async () => {
+  const config = `${monthly}guests.patch: { wiki: { update: [/usr/bin/update] } }\n`;
+  const site = await TimerSite.make(config, {
+    nodes,
+    guests: { 110: { kind: 'lxc', name: 'wiki', on: 'pve1', inside: { services: ['wiki.service'] } }, 120: locked },
+  });
+  assert.deepEqual(await listTurns(site, '04-05 04:00'), ['ct 110 (wiki)', 'pve2']);
+  new Repositories(site.program.world).publishSecurityFix('nano', [site.program.world.node('pve3')]);
+  assert.match(await site.type('status'), /still due, without ct 110 \(wiki\), pve1,? (and )?pve3/);
+  assert.deepEqual([await listTurns(site, '04-12 04:00'), await listTurns(site, '04-19 12:00')], [[], []]);
+  site.program.world.guest(120).lock = undefined;
+  await site.advanceTo('04-25 05:00');
+  await site.type('notify plan');
+  const notice = site.messages.find(({ kind }) => kind === 'planned');
+  assert.equal(notice?.facts.find(({ name }) => name === 'reboots')?.value, 'pve2');
+  assert.deepEqual(await listTurns(site, '04-26 04:00'), ['pve2']);
+  assert.deepEqual(await listTurns(site, '05-03 04:00'), ['ct 110 (wiki)', 'pve3']);
+});
+
+test('patching the remaining node by hand ends the retry and its advice', async () => {
+  const site = await skipRebootOfPve2();
+  await site.program.runs(['run', '--service', '--node', 'pve2']);
+  await site.advanceTo('04-08 12:00');
+  const status = await site.type('status');
+  assert.match(status, /^0: .*next run: Sun 2026-05-03 04:00/);
+  assert.doesNotMatch(status, /qm unlock|stale:/);
+});
+
+test('pause names a pending retry, and cancel drops it', async () => {
+  const site = await skipRebootOfPve2();
+  assert.match(await site.type('pause'), /retries schedule default on Sun 2026-04-12 04:00.*proxroll cancel.*proxroll hold --cluster/);
+  assert.match(await site.type('cancel'), /was to be retried on Sun 2026-04-12 04:00, and that start is dropped/);
+  assert.deepEqual([await listTurns(site, '04-12 04:00'), site.wakeTime], [[], undefined]);
+});
+
+for (const schedule of ['sun 04:00', 'daily 04:00'])
+  test(`a failed HA drain of the schedule ${schedule} is tried again on the date that its message names`, async () => {
+    const ha = { on: 'pve2', ha: { state: 'started' } } as const;
+    const site = await TimerSite.make(`schedule: ${schedule}\nwindows: daily 04:00-08:00\n`, {
+      nodes,
+      guests: { 111: { kind: 'lxc', name: 'shop', ...ha }, 120: { name: 'db', ...ha } },
+    });
+    site.program.world.guest(120).refusal = 'no';
+    await site.fire('04-05 04:00');
+    assert.deepEqual([site.nextAttempt, site.wakeTime], ['Sun 2026-04-12 04:00', undefined]);
+    site.program.world.guest(120).refusal = undefined;
+    await site.fire('04-12 04:00');
+    assert.equal(site.program.world.node('pve2').runningKernel, '6.14.11-9-pve');
+  });
+
+test('an open problem stops blaming a repository once a refresh has reached it', async () => {
+  const site = await TimerSite.make(monthly, { nodes });
+  const { apt, repositories } = site.program.world.node('pve2');
+  for (const { uri } of repositories) apt.brokenRepositories.set(uri, '404  Not Found');
+  await site.fire('04-05 04:00');
+  await site.advanceTo('04-06 12:00');
+  assert.match(await site.type('updates pve2 --refresh'), /404/);
+  apt.brokenRepositories.clear();
+  await site.type('updates --refresh');
+  assert.match(await site.type('status'), /could not be refreshed then; that has worked since/);
+});
