@@ -29,8 +29,8 @@ const helps: readonly [argv: string, text: string][] = [
                             and show its progress
       status                show the current run, or the result of the last one
       pause                 pause the run after the current step
-      resume                continue a paused or interrupted run, and watch it
-      cancel                end the active or paused run, and undo its temporary
+      resume [run]          continue a paused or interrupted run, and watch it
+      cancel [run]          end the active or paused run, and undo its temporary
                             changes
       history [run]         list, show or compare past runs
       config                suggest, check or show the configuration

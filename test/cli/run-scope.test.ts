@@ -68,13 +68,14 @@ machines: { 10.99.0.250: { name: pi, pending: [{ name: libc6, from: '1', to: '2'
   );
 });
 
-test('an HA guest in the error state blocks only the runs that include it or a node', async () => {
+test('an HA guest in the error state is skipped, and blocks only the runs that include its node', async () => {
   const program = await open('guests.patch: all', allOn, '  120: { kind: qemu, name: db, on: pve2, ha: {} }');
   guestFaults.failsInHa(120).inject({ world: program.world } as Parameters<Fault['inject']>[0]);
   for (const [target, exit] of [
     ['wiki', ok],
-    ['db', blocked],
-    ['pve3', blocked],
+    ['pve2', blocked],
+    ['pve3', ok],
   ] as const)
     assert.equal((await program.calls(['check', target])).exit, exit, target);
+  assert.match((await program.calls(['check', 'db'])).out, /the HA manager could not start or move vm:120/);
 });

@@ -79,8 +79,8 @@ async function checkRun(run: RandomRun): Promise<void> {
 function injectTrouble(program: SimulatedProgram, { trouble, troubleAtStep }: RandomRun): void {
   const { disk, onRunEvent, onTold } = program;
   let steps = 0;
-  program.onRunEvent = (event) => {
-    onRunEvent(event);
+  program.onRunEvent = (event, run) => {
+    onRunEvent(event, run);
     if (event.type !== 'step.started' || ++steps !== troubleAtStep) return;
     if (trouble === 'pause') void sendControlRequest(disk.open(), 'pause');
     if (trouble === 'full-disk') disk.freeBytes = 0;
@@ -92,6 +92,8 @@ function injectTrouble(program: SimulatedProgram, { trouble, troubleAtStep }: Ra
 }
 
 async function fireTimer(program: SimulatedProgram): Promise<void> {
+  // Otherwise the timer would patch the guests in a run of its own.
+  await program.calls(['pause']);
   program.startedByTimer = true;
   assert.equal(await program.runs(), 4);
   program.startedByTimer = false;
