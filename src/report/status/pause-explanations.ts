@@ -49,7 +49,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     fix: 'The pause message names the obstacle of each guest if one is known: a lock, a failing migration, or an HA container that does not shut down. Otherwise follow the migration with `qm status VMID --verbose`. A live migration never finishes if the guest writes to its memory faster than the network can copy it; in that case shut the guest down or reduce its load. On a large cluster, raise the deadline.',
   },
   'guest.lost': {
-    means: 'A guest that was running has stopped or cannot be found. No other guest is changed while the run is paused.',
+    means: 'A guest that was running has stopped or cannot be found. No node is patched while the run is paused.',
     fix: 'Locate the guest (`qm status VMID`, `pct status VMID`), read its task log, and start it. If the guest can stay stopped, just resume the run.',
     more: 'A VM can end up `paused` after a failed migration. If a guest does not start on a patched node, the new kernel may lack a device driver, so proxroll does not install the same packages on further nodes.',
   },
