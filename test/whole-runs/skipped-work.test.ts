@@ -108,6 +108,34 @@ test('patches the guests but no node while a node is down', async () => {
   assert.deepEqual([rebooted, staysDue, hasFix(program, 'pve2'), hasFix(program, 110)], [[], true, false, true]);
 });
 
+async function refreshProblems(program: SimulatedProgram): Promise<string> {
+  await program.clock.pass(dayMs);
+  await program.calls(['updates', '--refresh']);
+  const problems = await program.clock.drive(readOpenProblems(program.disk.open()));
+  return problems.map(({ machine, summary, remedy }) => `${machine}: ${summary}; ${remedy}`).join('\n');
+}
+
+test('a refresh drops the advice to remove a node that has returned', async () => {
+  const program = await makeSite({ 110: wiki }, patchWiki, { pve3: { off: true } });
+  await fireTimer(program);
+  assert.match(await refreshProblems(program), /^pve2: .*pvecm delnode pve3/m);
+  program.world.nodeCameUp('pve3');
+  assert.equal(
+    await refreshProblems(program),
+    'pve2: the timer had to skip its update or reboot, for an obstacle that has gone since; wait for the timer, or patch it now: proxroll run --node pve2',
+  );
+});
+
+test('a refresh drops the error of a repository only once it answers again', async () => {
+  const program = await makeSite({}, '', { pve3: { pending: [fix] } });
+  const { brokenRepositories } = program.world.node('pve2').apt;
+  brokenRepositories.set('http://download.proxmox.com/debian/pve', '401  Unauthorized');
+  await fireTimer(program);
+  assert.doesNotMatch(await refreshProblems(program), /has gone/);
+  brokenRepositories.clear();
+  assert.doesNotMatch(await refreshProblems(program), /Unauthorized/);
+});
+
 test('an approval of the full plan covers the run that skips a reboot', async () => {
   const program = await makeSite({ 101: dongle, 110: wiki }, `${patchWiki}timer: approved-plans\n`);
   const { out, err } = await program.calls(['approve', '--yes']);

@@ -239,7 +239,7 @@ async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: Cl
   const planned = await stage.plan(runtime, cluster);
   const limit = runtime.config.nodeLimits?.find(({ skips }) => skips === 'all');
   if (limit === undefined || stage.affectsNodes !== true) return planned;
-  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: limit.advice }));
+  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: 'proxroll check' }));
   return { machines: [], skippedMachines: [...planned.skippedMachines, ...skipped] };
 }
 

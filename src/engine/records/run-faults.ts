@@ -5,6 +5,7 @@ import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/pl
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { addUnfinishedWork, addUnverifiedTurn, type UnfinishedWork } from '../../model/records/turn-facts.ts';
+import { findNodeLimit } from '../../model/run/node-limit.ts';
 import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
@@ -33,7 +34,9 @@ export function updateFaults(record: MachineRecord, state: RunState): MachineRec
   if (skip === undefined) return { ...(unconfirmedSchedule === findSchedule(state) ? confirmed : record), unfinished };
   const work = listRemainingWorkNotes(record.title, state).length > 0 ? 'command' : 'packages';
   const { fault } = describeTurn([skip.why], skip.remedy, record, state);
-  return { ...record, unfinished: addUnfinishedWork(unfinished, { ...fault, copies: [], work, result: 'skipped' }) };
+  const { checks, headline } = findNodeLimit(state, record.title) ?? {};
+  const obstacle = checks === undefined ? {} : { obstacle: { checks, headline } };
+  return { ...record, unfinished: addUnfinishedWork(unfinished, { ...fault, ...obstacle, copies: [], work, result: 'skipped' }) };
 }
 
 export function updateDoubt(record: MachineRecord, state: RunState): MachineRecord {

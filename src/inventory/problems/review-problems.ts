@@ -17,6 +17,7 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import { inspectPatchedMachine, listNodeRegressions, listProbeRegressions, type DamageInspection } from './inspect-damage.ts';
+import { recheckNodeObstacle } from './node-obstacles.ts';
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/records/turn-result.ts';
 import { findDoubt } from '../../engine/machines/remaining-work.ts';
@@ -39,8 +40,9 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   const update = (record: MachineRecord): MachineRecord => {
     // A service that was merely restarted passes too, so the next refresh must confirm a repair.
     const repaired = record.unverified?.find((turn) => turn.verdict === 'broken' && reviews.get(getKey(turn))?.verdict === 'passed');
+    const reviewed = inventory && recheckNodeObstacle(endObsoleteWork(record, inventory, cluster, runtime), inventory, cluster, runtime);
     return {
-      ...forgetDeletedSnapshots(inventory === undefined ? record : endObsoleteWork(record, inventory, cluster, runtime), cluster),
+      ...forgetDeletedSnapshots(reviewed ?? record, cluster),
       unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
       ...(repaired && {
         recheck: { run: repaired.run, title: repaired.title, copies: repaired.copies, atMs: cluster.takenAtMs, holdsCopy: true },

@@ -14,6 +14,8 @@ export interface NodeLimit {
   readonly headline: string;
   readonly evidence: string;
   readonly advice: string;
+  /** The checks that have found the obstacle. It is missing if only a step has shown it. */
+  readonly checks?: readonly string[];
   /** True if the node waits for a regular start, because the obstacle is part of the set-up, or a retry would interrupt other guests. */
   readonly isLasting?: true;
   /** The guests that did not leave, if the run has tried to drain the node. */
@@ -33,7 +35,7 @@ export function isNodeLeftAlone(limits: WithNodeLimits, node: string): boolean {
   return (findNodeLimit(limits, node)?.skips ?? 'reboot') !== 'reboot';
 }
 
-export function describeObstacle({ headline, evidence }: NodeLimit): string {
+export function describeObstacle({ headline, evidence }: Pick<NodeLimit, 'headline' | 'evidence'>): string {
   return evidence === '' ? headline : `${headline} (${evidence})`;
 }
 

@@ -92,6 +92,24 @@ export function findLimitOfNode(node: string, blockers: readonly Finding[], clus
   return { nodes: [node], skips, ...summarize(own), ...(isLasting ? { isLasting } : {}) };
 }
 
+/** Returns what these checks still have against the work on a node, either directly or because the timer would skip another node. */
+export function findRemainingObstacle(
+  node: string,
+  checks: readonly string[],
+  cluster: ClusterState,
+  config: Config,
+): Obstacle | undefined {
+  const scope = { when: 'start', only: [], refreshed: true } as const;
+  const blockers = runPreflightChecks(cluster, config, scope).filter((finding) => {
+    if (!isBlockingFinding(finding) || !checks.includes(finding.check)) return false;
+    const affected = listAffectedNodes(finding, cluster);
+    return affected.length === 0 || affected.includes(node);
+  });
+  if (blockers.length > 0) return summarize(hideFollowOnFindings(blockers, cluster, config));
+  const limit = findNodeLimit({ nodeLimits: decideNodeLimits(cluster, config, scope) }, node);
+  return limit?.checks?.every((check) => checks.includes(check)) === true ? limit : undefined;
+}
+
 /** The list is empty if the blocker stops all node work. */
 export function listAffectedNodes(blocker: Finding, cluster: ClusterState): readonly string[] {
   if (skipsByCheck[blocker.check] === undefined) return [];
@@ -114,8 +132,15 @@ function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: Config):
   });
 }
 
-function summarize(blockers: readonly Finding[]): Pick<NodeLimit, 'headline' | 'evidence' | 'advice'> {
+type Obstacle = Pick<NodeLimit, 'headline' | 'evidence' | 'advice' | 'checks'>;
+
+function summarize(blockers: readonly Finding[]): Obstacle {
   const join = (field: 'headline' | 'evidence' | 'advice'): string =>
     [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
-  return { headline: join('headline'), evidence: join('evidence'), advice: join('advice') };
+  return {
+    headline: join('headline'),
+    evidence: join('evidence'),
+    advice: join('advice'),
+    checks: [...new Set(blockers.map(({ check }) => check))],
+  };
 }

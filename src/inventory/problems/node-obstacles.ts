@@ -1,0 +1,41 @@
+/** Repeats the checks for which the timer has skipped a node. Their advice, such as removing a dead node, can be harmful once it is outdated. */
+import { findSchedule } from '../../config/schedules.ts';
+import { withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
+import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import type { MachineRecord } from '../../model/records/machine-record.ts';
+import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
+import { describeObstacle } from '../../model/run/node-limit.ts';
+import { defaultScheduleName, formatNodeRetryOption } from '../../model/run/run-schedule.ts';
+import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
+import { findRemainingObstacle } from '../../stages/pve/checks/node-limits.ts';
+
+const endedCause = 'the timer had to skip its update or reboot, for an obstacle that has gone since';
+
+/** The problem stays open until the node is patched. Only its cause and advice change. */
+export function recheckNodeObstacle(record: MachineRecord, { rows }: Inventory, cluster: ClusterState, runtime: Runtime): MachineRecord {
+  const { title, unfinished } = record;
+  const { redact = (text: string): string => text } = runtime;
+  const recheck = (work: UnfinishedWork): UnfinishedWork => {
+    if (work.obstacle === undefined) return work;
+    const { checks, headline } = work.obstacle;
+    // No check sees that a refresh fails.
+    if (checks.includes('packages') && rows.find((row) => row.title === title)?.lastListRefresh?.error !== undefined) return work;
+    const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
+    const now = findRemainingObstacle(title, checks, cluster, withoutMaintenanceWindows(withSchedule(runtime, schedule)).config);
+    if (now === undefined) {
+      const advice = parseAdviceSteps(`wait for the timer, or patch it now: proxroll run${formatNodeRetryOption(title, schedule)}`);
+      return { ...work, cause: endedCause, advice, obstacle: { checks } };
+    }
+    if (redact(now.headline) === headline) return work;
+    return {
+      ...work,
+      cause: toSingleLine(redact(describeObstacle(now)), maxReasonLength),
+      advice: parseAdviceSteps(redact(now.advice)),
+      obstacle: { checks, headline: redact(now.headline) },
+    };
+  };
+  return unfinished === undefined ? record : { ...record, unfinished: unfinished.map(recheck) };
+}
