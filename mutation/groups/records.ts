@@ -6,12 +6,14 @@ export const recordsGroup: AreaGroup = {
   requiredPercent: 90,
   sources: [
     'src/model/records/held-copies.ts',
+    'src/model/records/ignored-shutdown.ts',
     'src/engine/records/match-cluster.ts',
     'src/engine/lifecycle/begin-journal.ts',
     'src/inventory/problems/review-problems.ts',
     'src/inventory/problems/inspect-damage.ts',
   ],
   extraTests: {
+    'model/records/ignored-shutdown': ['test/whole-runs/lasting-obstacles.test.ts'],
     'inventory/problems/inspect-damage': ['test/inventory/problems/review-problems.test.ts'],
     'engine/records/match-cluster': ['test/inventory/problems/review-problems.test.ts'],
   },

@@ -16,6 +16,8 @@ import type { Clock } from '../../ports/clock.ts';
 import type { AlarmLog, MachineConditions } from './alarm-log.ts';
 import { isWaitingWorkDone, listRemarks, waitingWorkTopic } from '../../notifications/remarks.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
+import { formatHookRecordTitle } from '../../model/run/hook.ts';
+import { findNodeLimit } from '../../model/run/node-limit.ts';
 
 type Messages = Promise<readonly NotificationMessage[]>;
 
@@ -102,6 +104,7 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const isPlain = delivery === 'if-news' && !hasNewError && shown.length === 0;
       if (isPlain && !isStartReported && !hasChangedMachine(state) && changes.ended.every(isOfMachine)) return describe(message, others);
       const isFrequent = runsMoreThanWeekly(getScheduleName(state));
+      const isStillBlocked = state.nodeLimits !== undefined && !hasChangedMachine(state) && changes.ended.length === 0;
       // The outcome of a run already begins with its failed machines.
       const news = hasNewError ? undefined : formatNews(shown, changes.ended);
       const result: NotificationMessage = {
@@ -109,7 +112,7 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
         // A known problem is still listed, but alarms nobody again.
         severity: hasNewError ? message.severity : shown.length > 0 ? 'warning' : 'info',
         ...(news === undefined ? {} : { news: isFrequent ? news : `${news}; ${message.outcome}` }),
-        ...(isPlain && isFrequent && !hasRebootedNode(state) ? { isRoutine: true } : {}),
+        ...(isPlain && (isFrequent || isStillBlocked) && !hasRebootedNode(state) ? { isRoutine: true } : {}),
       };
       return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
     },
@@ -223,16 +226,22 @@ function hasNoNewWork({ nodePlans, machines = [] }: Plan, { problems, rolledBack
 
 function hasChangedMachine(state: RunState): boolean {
   return state.nodesDone.some((turn) => {
-    if (turn.packages + (turn.restartedCephDaemons ?? 0) > 0 || turn.rebooted || turn.stage === undefined) return true;
+    if (turn.packages + (turn.restartedCephDaemons ?? 0) > 0 || turn.rebooted) return true;
+    if (turn.stage === undefined) return findNodeLimit(state, turn.node) === undefined || hasMovedGuest(state);
     if (turn.ranUpdateCommand === true) return !hasUpdateCommandChangedNothing(turn.node, state);
     return !hasTurnFailed(turn) && turn.left.length === 0;
   });
 }
 
+function hasMovedGuest({ guests, haActions }: RunState): boolean {
+  return haActions.length > 0 || guests.some(({ end }) => end !== 'stayed');
+}
+
 /** A rollback loses data and a failed verification is fresh damage, so both are news even on a machine with an open problem. */
-function hasBrokenMachine({ steps, droppedSteps, unhealthy = [] }: RunState): boolean {
+function hasBrokenMachine({ steps, droppedSteps, hooks, unhealthy = [] }: RunState): boolean {
   const isRolledBack = [...steps.values()].some(({ step }) => isStepOfKind(step, 'roll-back'));
-  return isRolledBack || unhealthy.length > 0 || droppedSteps.some(showsDamage);
+  const runHooks = hooks.flatMap(({ hook, subject }) => (subject.kind === 'run' ? formatHookRecordTitle(hook) : []));
+  return isRolledBack || unhealthy.some(({ subject }) => !runHooks.includes(subject)) || droppedSteps.some(showsDamage);
 }
 
 /** A guest that has ignored its shutdown runs as it did before. */

@@ -12,7 +12,7 @@ import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
-import { listUnpassedTurns } from '../../model/records/machine-record.ts';
+import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -80,9 +80,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
 
 async function acceptMachine(name: string | undefined, session: CliSession): Promise<void> {
   const actions = await session.connect();
-  const candidates = (await actions.readMachineRecords()).filter(
-    (record) => listUnpassedTurns(record).length > 0 || record.unfinished?.some(({ isUnwatched }) => isUnwatched === true),
-  );
+  const candidates = (await actions.readMachineRecords()).filter(hasAcceptableProblem);
   const [record, ...others] = candidates.filter(
     ({ title, guest }) => name !== undefined && [title, guest?.name, guest?.vmid.toString()].includes(name),
   );

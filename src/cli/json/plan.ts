@@ -157,6 +157,7 @@ export const skippedMachines = list(
       why: [text, 'Why it is left out.', { as: 'reason' }],
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
+      isOnHold: [flag, 'True if the machine or its node is on hold.'],
       isReserved: [flag, 'True if the machine waits for a paused run or a drained node.'],
       lacksApproval: [flag, 'True if it has work that the approved plan does not cover.'],
       isExpected: [flag, 'True if the cause is no fault, for example a hold or a stopped guest.'],

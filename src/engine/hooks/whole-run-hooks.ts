@@ -2,7 +2,7 @@
 import { callsWholeRunHooks } from '../../gates/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
-import { formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
+import { formatHookRecordTitle, formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
 import type { RunContext } from '../run-context.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from './run-hooks.ts';
 import { ignoringControlRequests } from '../lifecycle/control-requests.ts';
@@ -36,6 +36,8 @@ export function listUnfinishedHooks(context: RunContext): readonly HealthProblem
   return context
     .state()
     .temporaryChanges.flatMap((change) =>
-      change.kind === 'hook' ? [{ subject: `hook ${change.call.hook}`, problem: `${formatHookTitle(change.call)} has not succeeded` }] : [],
+      change.kind === 'hook'
+        ? [{ subject: formatHookRecordTitle(change.call.hook), problem: `${formatHookTitle(change.call)} has not succeeded` }]
+        : [],
     );
 }

@@ -12,6 +12,7 @@ import { getRunOutcome, hasTurnFailed } from './outcome.ts';
 import type { MachinePatchOutcome, RunState } from './run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 
 /** Lists each machine that still has work after the run, with its most serious reason. */
 export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachine[] {
@@ -27,13 +28,18 @@ export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachin
         subject: skipped.subject,
         why: skipped.why,
         ...omitUndefined({ remedy: skipped.remedy }),
-        preventsSuccess: !isSkipExpected(skipped),
+        preventsSuccess: skipped.isReserved === true ? isHeldUpByReservation(skipped.subject, state) : !isSkipExpected(skipped),
       })),
   ];
   const bySubject = new Map<string, UnpatchedMachine>();
   for (const machine of [...all.filter(({ preventsSuccess }) => preventsSuccess), ...all])
     if (!bySubject.has(machine.subject)) bySubject.set(machine.subject, machine);
   return [...bySubject.values()];
+}
+
+/** One reserved guest does not make a schedule stale that keeps the others up to date. */
+function isHeldUpByReservation(subject: string, { plan, nodesDone }: RunState): boolean {
+  return parseGuestTitle(subject) === undefined || (nodesDone.length === 0 && plan?.skippedMachines.some(isSkippedAsUpToDate) !== true);
 }
 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */

@@ -64,11 +64,15 @@ function hasEveryRefreshFailed(state: RunState): boolean {
 }
 
 /** Only the checks show an obstacle before the drain. A retry for any other might restart the same guests in every window. */
-function hasDisruptedInVain({ postponed, guests, haActions, nodesDone }: RunState): boolean {
+function hasDisruptedInVain(state: RunState): boolean {
+  return state.postponed?.code !== 'check.blocked' && hasRestartedGuestsInTurn(state);
+}
+
+export function hasRestartedGuestsInTurn({ guests, haActions, nodesDone }: RunState): boolean {
   const turnBeganMs = nodesDone.filter(({ stage }) => stage === undefined).at(-1)?.atMs ?? 0;
   const restartsMs = [
     ...guests.flatMap(({ how, startedAtMs }) => (how === 'live-migration' || how === 'disk-migration' ? [] : startedAtMs)),
     ...haActions.flatMap(({ restarted, atMs }) => (restarted === true ? atMs : [])),
   ];
-  return postponed?.code !== 'check.blocked' && restartsMs.some((atMs) => atMs > turnBeganMs);
+  return restartsMs.some((atMs) => atMs > turnBeganMs);
 }

@@ -9,6 +9,7 @@ import { applyJournalEntry } from '../journal/run-state-reducer.ts';
 import type { RunState } from '../journal/run-state.ts';
 import type { RunContext } from '../run-context.ts';
 import { createNextWindowPause, getConfiguredWindowStatus } from '../safety/time-left.ts';
+import { hasHookRefused } from '../../model/run/hook.ts';
 
 /** @returns The pause that applies, or the postponement that has been journaled. */
 export async function postponeIfHarmless(pause: PauseError, context: RunContext): Promise<PauseError | Postponement> {
@@ -25,20 +26,21 @@ export async function postponeIfHarmless(pause: PauseError, context: RunContext)
 }
 
 /** Returns true if nobody attends the run, and nothing suggests that the run has damaged anything. */
-function isHarmless(pause: PauseError, context: RunContext): boolean {
+export function isHarmless(pause: PauseError, context: RunContext): boolean {
   const before = context.state();
   // The code may show that the interrupted step has changed nothing.
   const state = applyJournalEntry(before, { v: 1, seq: 0, at: before.lastAtMs, event: toEvent(pause, before) });
   const changedNodes = listChangedNodes(state);
   const hasRefusedGuest = (node: string): boolean =>
     state.guests.some(({ how, to, targetError }) => how === 'start' && to === node && targetError !== undefined);
+  const lastHook = state.hooks.at(-1);
   return mayPostponeRun(pause.code, pause.reason, {
     isUnattended: state.trigger === 'timer' && state.isResumedByPerson !== true && state.handover === undefined,
     changedNodes,
     unverifiedNodes: [...listUnverifiedNodes(state), ...changedNodes.filter(hasRefusedGuest)],
     temporaryChanges: state.temporaryChanges,
     awaitsReview: context.runtime.config.after_first_node !== 'continue' && state.pauses.length === 0,
-    wasLastHookAfter: state.hooks.at(-1)?.phase === 'after',
+    wasLastHookAfter: lastHook?.phase === 'after' && !hasHookRefused(lastHook, state.hooks),
   });
 }
 

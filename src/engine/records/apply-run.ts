@@ -14,6 +14,7 @@ import { addUnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { updatePatchDates } from './patch-dates.ts';
 import { updateFailedDrain } from './failed-drain.ts';
+import { updateIgnoredShutdown } from './ignored-shutdown.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -26,6 +27,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateUnrelatedDamage,
   updateFaults,
   updateFailedDrain,
+  updateIgnoredShutdown,
   updateDoubt,
   updateRecheck,
   releaseCopies,
@@ -49,7 +51,10 @@ export function applyRunToRecords(records: readonly MachineRecord[], state: RunS
 /** A turn counts once, unless the run's final health check has found something new. */
 export function applyRunToRecord(record: MachineRecord, state: RunState): MachineRecord {
   const isIncluded = record.includedTurns?.[state.run] !== undefined && !isUnhealthyAtEnd(record.title, state);
-  return (isIncluded ? [addCopiesOfRun, updateHarmfulUpdate] : runUpdates).reduce((updated, update) => update(updated, state), record);
+  return (isIncluded ? [addCopiesOfRun, updateHarmfulUpdate, updateIgnoredShutdown] : runUpdates).reduce(
+    (updated, update) => update(updated, state),
+    record,
+  );
 }
 
 /** The machines that a run with a damaged journal had planned are unverified, because nothing shows how it left them. */
@@ -69,10 +74,14 @@ export function applyDamagedRun(records: readonly MachineRecord[], readable: Run
   });
 }
 
-function addMachinesOfRun(records: readonly MachineRecord[], { plan, nodesDone, unhealthy = [] }: RunState): readonly MachineRecord[] {
+function addMachinesOfRun(
+  records: readonly MachineRecord[],
+  { plan, nodesDone, guests, unhealthy = [] }: RunState,
+): readonly MachineRecord[] {
   const titles = new Set([
     ...[...(plan?.nodePlans ?? []), ...(plan?.machines ?? []), ...nodesDone].map(({ node }) => node),
     ...[...(plan?.skippedMachines ?? []), ...unhealthy].map(({ subject }) => subject),
+    ...guests.flatMap(({ title, mayStop }) => (mayStop === true ? title : [])),
   ]);
   const uids = new Map(plan?.machines?.map(({ node, steps }) => [node, steps[0]?.guestUid]));
   return addMachines(records, [...titles], uids);

@@ -18,14 +18,15 @@ import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
 import { hasRefreshFailed } from '../journal/work-due.ts';
+import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
   if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
   if (state.completedMachines?.includes(record.title) === true) return record;
   if (result === undefined && state.phase === 'abandoned') return record;
-  if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && subject === record.title) === true)
-    return record;
+  const leftOut = state.plan?.skippedMachines.find(({ subject }) => subject === record.title);
+  if (leftOut?.isReserved === true || leftOut?.isOnHold === true) return record;
   const skip = findFault(record.title, state) ?? findWaitForOtherMachines(record, state) ?? findRebootStillLeft(record, state);
   const unfinished = record.unfinished?.filter(
     (work) => (work.result === 'skipped' && skip !== undefined) || !hasWorkSucceeded(work, record, state),
@@ -89,7 +90,10 @@ function findRebootStillLeft(
 /** Returns whether the run has done the work, or shows that it is no longer wanted. */
 function hasWorkSucceeded({ work, result, schedule }: UnfinishedWork, record: MachineRecord, state: RunState): boolean {
   const { title, lastTurn } = record;
-  const isSameSchedule = schedule !== undefined && schedule === findSchedule(state);
+  if (state.hooks.some((call) => call.phase === 'after' && formatHookRecordTitle(call.hook) === title && hasHookSucceeded(call)))
+    return true;
+  const isSelected = state.only.length === 0 || state.only.includes(title);
+  const isSameSchedule = isSelected && schedule !== undefined && schedule === findSchedule(state);
   if (state.manualNode !== undefined || (state.rebootOnly !== undefined && !isSameSchedule && result !== 'skipped')) return false;
   const turn = state.nodesDone.find(({ node }) => node === title);
   const skipped = state.plan?.skippedMachines.find(({ subject }) => subject === title);

@@ -19,7 +19,7 @@ import { minutesToMs } from '../steps/step-limits.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
 import { retryTransientErrors } from '../steps/retry.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import type { HookSubject } from '../../model/run/hook.ts';
+import { hasHookRefused, type HookSubject } from '../../model/run/hook.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { ignoringControlRequests } from '../lifecycle/control-requests.ts';
 import { getStepDisruption } from '../../model/plan/step-disruption.ts';
@@ -64,7 +64,9 @@ async function onDisruptionsEnd(
   const getHookOutcome = async (subject: HookSubject): Promise<DisruptionOutcome | undefined> => {
     if (subject.kind === 'run') return undefined;
     const outcome = getOutcome(subject.turn);
-    return outcome === 'success' ? getOutcomeAfterSuccessfulTurn(subject, context) : outcome;
+    if (outcome !== 'success') return outcome;
+    const isRefused = Object.keys(context.runtime.config.hooks).some((hook) => hasHookRefused({ hook, subject }, context.state().hooks));
+    return isRefused ? 'failed' : getOutcomeAfterSuccessfulTurn(subject, context);
   };
   const failures = await runAfterHooks(getHookOutcome, context);
   await endSilences(getOutcome, context);

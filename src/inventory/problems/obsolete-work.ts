@@ -6,6 +6,7 @@ import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
+import { formatHookRecordTitle } from '../../model/run/hook.ts';
 
 /** Excluding a machine ends a skip, but a failure is only no longer watched. */
 export function endObsoleteWork(
@@ -16,6 +17,7 @@ export function endObsoleteWork(
 ): MachineRecord {
   const { title, guest, unconfirmedSchedule, unfinished = [], repositoryFault, outage } = record;
   if (unfinished.length === 0 && (repositoryFault ?? outage) === undefined) return record;
+  if (Object.entries(config.hooks).some(([hook, { after }]) => after !== undefined && formatHookRecordTitle(hook) === title)) return record;
   const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
   const isUnwatched = row?.enrolled === false;
   const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));

@@ -25,6 +25,8 @@ import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { endObsoleteWork } from './obsolete-work.ts';
 import { minRecheckAgeMs } from './late-failures.ts';
 import { forgetDeletedSnapshots } from '../../engine/records/match-cluster.ts';
+import { reviewIgnoredShutdown } from '../../model/records/ignored-shutdown.ts';
+import { findNodeInMaintenance } from '../drained-node.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -49,7 +51,14 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
       }),
     };
   };
-  await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
+  await updateMachineRecords(runtime.ports, (records) => records.map((record) => reviewShutdown(update(record), cluster)), cluster);
+}
+
+function reviewShutdown(record: MachineRecord, cluster: ClusterState): MachineRecord {
+  if (record.ignoredShutdown === undefined) return record;
+  const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === record.guest?.vmid);
+  if (guest === undefined || guest.node === findNodeInMaintenance(cluster, undefined)) return record;
+  return { ...record, ignoredShutdown: reviewIgnoredShutdown(record.ignoredShutdown, guest, cluster.takenAtMs) };
 }
 
 /** A machine that cannot be inspected has not passed. */

@@ -217,6 +217,8 @@ export interface SkipReason {
   readonly isReserved?: true;
   /** True if the machine has work that the approved plan does not cover. */
   readonly lacksApproval?: true;
+  /** True if the machine or its node is on hold, so that its work only waits. */
+  readonly isOnHold?: true;
   /** True if the machine has updates, but gets none of them, for example because of `upgrade: security`. */
   readonly hasSkippedUpdates?: true;
   /** The updates that the machine does not get because the run keeps to the versions of an approval. */

@@ -7,7 +7,9 @@ export const failedDrainSchema = z.object({
   wasRetry: z.literal(true).optional(),
   headline: z.string(),
   advice: z.string(),
-  /** The guests that did not leave, each with its evacuation method and its lock at that time. */
-  guests: z.array(z.object({ vmid: z.number(), method: z.string(), lock: z.string().optional() })).readonly(),
+  /** The guests that did not leave, each with its evacuation method and its lock at that time. `mayStop` marks an ignored shutdown. */
+  guests: z
+    .array(z.object({ vmid: z.number(), method: z.string(), lock: z.string().optional(), mayStop: z.literal(true).optional() }))
+    .readonly(),
 });
 export type FailedDrain = Readonly<z.infer<typeof failedDrainSchema>>;

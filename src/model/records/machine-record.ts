@@ -3,8 +3,10 @@ import { z } from 'zod';
 import { guestCopySchema } from './guest-copy.ts';
 import { guestFingerprintSchema } from './guest-fingerprint.ts';
 import { harmfulUpdateSchema } from './harmful-update.ts';
-import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnverifiedTurn } from './turn-facts.ts';
+import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnfinishedWork, type UnverifiedTurn } from './turn-facts.ts';
 import { failedDrainSchema } from './failed-drain.ts';
+import { ignoredShutdownSchema } from './ignored-shutdown.ts';
+import { isHookRecordTitle } from '../run/hook.ts';
 
 /**
  * - `work-left`: the machine works, but a restart or other work remains.
@@ -62,6 +64,7 @@ export const machineRecordSchema = z.object({
   /** What the last refresh has seen of a node on a new kernel. */
   worsening: faultSchema.extend({ holdsKernel: z.boolean() }).optional(),
   failedDrain: failedDrainSchema.optional(),
+  ignoredShutdown: ignoredShutdownSchema.optional(),
   repositoryFault: faultSchema.optional(),
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
@@ -101,12 +104,26 @@ export function isWorsening(kind: ProblemKind): boolean {
   return kind === 'worse' || kind === 'possibly-worse';
 }
 
+export function hasAcceptableProblem(record: MachineRecord): boolean {
+  return (
+    listUnpassedTurns(record).length > 0 ||
+    record.ignoredShutdown?.outage !== undefined ||
+    record.unfinished?.some((work) => isAcceptableWork(work, record)) === true
+  );
+}
+
+/** Only the administrator knows that a hook's command has been run by hand. */
+function isAcceptableWork({ isUnwatched }: UnfinishedWork, { title }: MachineRecord): boolean {
+  return isUnwatched === true || isHookRecordTitle(title);
+}
+
 /** A person gives up the machine's earlier states, and with them its copies. Work that a run will try again stays due. */
 export function acceptMachine(record: MachineRecord): MachineRecord {
   return {
     ...record,
     recheck: undefined,
+    ...(record.ignoredShutdown?.outage && { ignoredShutdown: undefined }),
     unverified: record.unverified?.map((turn) => ({ ...turn, verdict: 'passed' })),
-    unfinished: record.unfinished?.flatMap((work) => (work.isUnwatched === true ? [] : { ...work, copies: [] })),
+    unfinished: record.unfinished?.flatMap((work) => (isAcceptableWork(work, record) ? [] : { ...work, copies: [] })),
   };
 }

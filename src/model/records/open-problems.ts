@@ -50,12 +50,16 @@ export function listOpenProblems(records: readonly MachineRecord[]): readonly Ma
 type AnyFault = Fault & Partial<UnverifiedTurn>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
-  const { unfinished = [], worsening, repositoryFault, outage, copies = [], isGone } = record;
+  const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone } = record;
   const listWork = (wanted: string): readonly AnyFault[] => unfinished.filter(({ result }) => result === wanted).reverse();
   if (isGone === true) return [];
   switch (kind) {
     case 'damage':
-      return [...listUnpassedTurns(record).filter(({ verdict }) => verdict !== 'doubtful'), ...listWork('damaged')];
+      return [
+        ...(ignoredShutdown?.outage === undefined ? [] : [ignoredShutdown.outage]),
+        ...listUnpassedTurns(record).filter(({ verdict }) => verdict !== 'doubtful'),
+        ...listWork('damaged'),
+      ];
     case 'doubt':
       return listUnpassedTurns(record).filter(({ verdict }) => verdict === 'doubtful');
     case 'failure':

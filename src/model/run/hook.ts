@@ -97,6 +97,27 @@ export function formatHookTitle({ hook, phase, subject }: Pick<HookCall, 'hook' 
   return `hook ${hook} ${phase} ${subject.title}`;
 }
 
+/** Returns the name under which a failed "after" command is an open problem. */
+export function formatHookRecordTitle(hook: string): string {
+  return `hook ${hook}`;
+}
+
+export function isHookRecordTitle(title: string): boolean {
+  return title.startsWith(formatHookRecordTitle(''));
+}
+
+export function hasHookSucceeded({ end }: HookExecution): boolean {
+  return end?.result.kind === 'exited' && end.result.exitCode === 0;
+}
+
+/** Returns true if the hook's "before" command has failed every time, so that the run has left its machine alone. */
+export function hasHookRefused({ hook, subject }: Pick<HookCall, 'hook' | 'subject'>, executions: readonly HookExecution[]): boolean {
+  const own = executions.filter(
+    (other) => other.hook === hook && other.phase === 'before' && getHookSubjectId(other.subject) === getHookSubjectId(subject),
+  );
+  return own.length > 0 && !own.some(hasHookSucceeded);
+}
+
 /** Describes the result of a hook command as a phrase that follows the hook's name, such as `failed with exit code 1`. */
 export function describeHookResult(result: HookResult, timeoutMs: number): string {
   switch (result.kind) {

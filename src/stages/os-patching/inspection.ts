@@ -90,6 +90,7 @@ export function findHoldSkipReason(hold: readonly HoldFileContents[], nowMs: num
     why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
     remedy: 'remove that file to let proxroll patch the machine again',
     isExpected: true,
+    isOnHold: true,
   };
 }
 

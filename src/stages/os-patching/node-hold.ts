@@ -11,7 +11,12 @@ export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pic
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
   return hold === 'none'
     ? undefined
-    : { why: `its node ${name} is on hold because ${hold.path} exists`, remedy: formatReleaseHoldHint(name, hold.path), isExpected: true };
+    : {
+        why: `its node ${name} is on hold because ${hold.path} exists`,
+        remedy: formatReleaseHoldHint(name, hold.path),
+        isExpected: true,
+        isOnHold: true,
+      };
 }
 
 /** A node may have been put on hold since the step was planned. */

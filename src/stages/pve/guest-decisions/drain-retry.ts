@@ -18,6 +18,7 @@ import { isGuestReadyToEvacuate } from './start-order.ts';
 /** This is less than a week, so that it is over when a weekly schedule starts again. */
 const retryDelayMs = 6.5 * 24 * 60 * 60_000;
 const delayReason = 'another attempt would interrupt other guests first, so the timer makes one only at a regular start, at most weekly';
+const lateStopReason = 'it might obey another request too late and stay off, so the timer makes one at most weekly';
 
 /** An attempt in a retry belongs to an earlier start, so it does not cost the next one. */
 export function getDrainRetryMs({ atMs, wasRetry }: FailedDrain): number {
@@ -67,9 +68,19 @@ export function listDelayedDrains(
     const failed = findMachineRecord(records, name)?.failedDrain;
     if (failed === undefined || cluster.takenAtMs >= getDrainRetryMs(failed) || cluster.takenAtMs < failed.atMs - retryDelayMs) return [];
     const stuck = listStuckGuests(name, failed, cluster, config);
-    if (stuck.length === 0 || !wouldInterruptOthersFirst(name, stuck, cluster, config)) return [];
+    const mayStopLate = failed.guests.some(({ vmid, mayStop }) => mayStop === true && stuck.some((guest) => guest.vmid === vmid));
+    if (stuck.length === 0 || !(mayStopLate || wouldInterruptOthersFirst(name, stuck, cluster, config))) return [];
     if (!buildPlan().nodePlans.some(({ node, steps }) => node === name && getDrainScope(steps) !== 'none')) return [];
-    return [{ nodes: [name], skips: 'reboot', headline: failed.headline, evidence: delayReason, advice: failed.advice, isLasting: true }];
+    return [
+      {
+        nodes: [name],
+        skips: 'reboot',
+        headline: failed.headline,
+        evidence: mayStopLate ? lateStopReason : delayReason,
+        advice: failed.advice,
+        isLasting: true,
+      },
+    ];
   });
 }
 

@@ -149,6 +149,8 @@ export interface StepMemory {
   readonly guests: ReadonlyMap<number, GuestAttempts>;
   /** The guests that have made an earlier drain fail. No other guest leaves before them. */
   readonly firstVmids?: readonly number[];
+  /** True if the reboot is announced only once those guests have left, because it may well not happen. */
+  readonly announcesLate?: boolean;
   /** An operation whose result is journaled, but has not been acted on yet. */
   readonly finished?: { readonly move: GuestMove; readonly result: GuestOperationResult } | undefined;
   /** The run pauses with this error once no operation is in progress. */

@@ -26,6 +26,7 @@ import { getAttempts, getGuestLogName, type GuestRef } from '../guest-decisions/
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import { getOperationWatch } from './operation-watch.ts';
 import { discardObservation, forgetFacts, saveGuestLog, type Round } from './session.ts';
+import { announceReboot } from '../steps/announce-reboot.ts';
 
 /** How long a guest gets to shut down. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;
@@ -38,7 +39,10 @@ export async function performGuestAction(action: GuestAction, round: Round): Pro
       return session.options.admitGuests?.(action.cluster);
     case 'begin-disruption': {
       const hasHookRun = await beginGuestDisruption(action.guest, action.turn ?? findNodeInTurn(context) ?? action.guest.node, context);
-      return hasHookRun ? discardObservation(round) : undefined;
+      const { announcesLate = false, firstVmids = [] } = session.memory;
+      const hasAnnounced =
+        announcesLate && !firstVmids.includes(action.guest.vmid) && (await announceReboot(action.guest.node, 'shutdown', context));
+      return hasHookRun || hasAnnounced ? discardObservation(round) : undefined;
     }
     case 'decide-again':
       return forgetFacts(['request', 'obstacle'], round);

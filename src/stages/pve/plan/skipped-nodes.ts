@@ -32,6 +32,7 @@ export function findNodeSkipReason(node: NodeFacts, config: Config, only: readon
       why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
       remedy: `proxroll unhold ${node.name}, or remove that file`,
       isExpected: true,
+      isOnHold: true,
     };
   }
   return undefined;

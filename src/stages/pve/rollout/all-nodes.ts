@@ -42,8 +42,9 @@ import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../guest-decisions/drain-retry.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { tryLimitTurn } from './limit-turn.ts';
-import type { NodeLimit } from '../../../model/run/node-limit.ts';
+import { findNodeLimit, type NodeLimit } from '../../../model/run/node-limit.ts';
 import { waitForLateShutdowns } from './late-shutdowns.ts';
+import { hasHookRefused } from '../../../model/run/hook.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -136,7 +137,13 @@ async function takeTurn(node: string, context: RunContext, wasPaused: boolean): 
  */
 async function endNodeDisruptions(node: string, context: RunContext): Promise<void> {
   const [failure] = await endTurnDisruptions(node, getTurnOutcomeForHooks(node, context), context);
-  if (failure !== undefined) throw failure;
+  if (failure === undefined) return;
+  // A machine that its hook has refused was not interrupted. The command is tried again before the hook's next use, and at the run's end.
+  const state = context.state();
+  const pending = state.temporaryChanges.flatMap((change) =>
+    change.kind === 'hook' && change.call.subject.turn === node ? change.call : [],
+  );
+  if (findNodeLimit(state, node) === undefined || !pending.every((call) => hasHookRefused(call, state.hooks))) throw failure;
 }
 
 /** Records what a pause says about the updates that the run has installed, and adds the suspects and the way back to it. */

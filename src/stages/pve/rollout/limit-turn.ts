@@ -11,8 +11,8 @@ import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-g
 import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/evacuation-method.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
-import { findNodeLimit, type NodeLimit } from '../../../model/run/node-limit.ts';
-import { getPauseCodeProperties, PauseError, toPauseReason } from '../../../model/run/pause.ts';
+import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../../model/run/node-limit.ts';
+import { getPauseCodeProperties, PauseError, toPauseReason, type PauseCode } from '../../../model/run/pause.ts';
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import { findLimitOfNode, listAffectedNodes } from '../checks/node-limits.ts';
 import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
@@ -21,12 +21,20 @@ import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { delayDisruptiveDrain } from '../guest-decisions/drain-retry.ts';
+import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
+import { hasRestartedGuestsInTurn } from '../../../engine/journal/work-due.ts';
+import { hasHookRefused } from '../../../model/run/hook.ts';
+
+/** These obstacles, unlike trouble with HA or the network, say nothing about the next node. */
+const obstaclesOfOneNode: readonly PauseCode[] = ['hook.failed', 'trial.failed', 'reboot.unsafe'];
 
 /** Returns true if the turn has got a stricter limit, and may be tried again. */
 export async function tryLimitTurn(error: unknown, node: string, beforeTurn: ClusterState, context: RunContext): Promise<boolean> {
   if (!(error instanceof PauseError) || context.state().trigger !== 'timer' || !isSafeToGiveUp(node, context)) return false;
   const limit =
-    error instanceof ChecksBlockedError ? findLimitForChecks(error, node, context) : await findLimitForDrain(error, node, context);
+    error instanceof ChecksBlockedError
+      ? findLimitForChecks(error, node, context)
+      : (findLimitForObstacle(error, node, context) ?? (await findLimitForDrain(error, node, context)));
   if (limit !== undefined) await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
   return limit !== undefined;
 }
@@ -51,6 +59,35 @@ function findLimitForChecks({ blockers, reason }: ChecksBlockedError, node: stri
   return (limit?.skips === 'node' || reason.suspects?.includes(node) === true) && isUpgraded(node, context) ? undefined : limit;
 }
 
+function findLimitForObstacle(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
+  const run = context.state();
+  if (!obstaclesOfOneNode.includes(error.code) || isNodeLeftAlone(run, node) || !isHarmless(error, context)) return undefined;
+  // Only the end of the run undoes these last preparations for a reboot.
+  if (run.temporaryChanges.some(({ kind }) => kind === 'guard' || kind === 'osds-stopped')) return undefined;
+  const isLimited = findNodeLimit(run, node) !== undefined;
+  if (isUpgraded(node, context) && (isLimited || !run.steps.has(buildNodeStepId(node, 'reboot')))) return undefined;
+  const refused = error.code === 'hook.failed' ? listGuestsRefusedByHook(node, context) : [];
+  const { headline, evidence, advice } = error.reason;
+  return {
+    nodes: [node],
+    skips: isUpgraded(node, context) || (refused.length > 0 && !isLimited) ? 'reboot' : 'node',
+    headline,
+    evidence,
+    advice: advice.replaceAll('proxroll resume', `proxroll run${formatNodeRetryOption(node, run.schedule)}`),
+    // The next drain begins with a guest that was stuck, and so asks its hook before it restarts any other.
+    ...(hasRestartedGuestsInTurn(run) ? (refused.length > 0 ? { stuckGuests: refused } : { isLasting: true }) : {}),
+  };
+}
+
+function listGuestsRefusedByHook(node: string, context: RunContext): NonNullable<NodeLimit['stuckGuests']> {
+  const [cluster, { config }, { hooks }] = [context.getClusterState(), context.runtime, context.state()];
+  return listGuestsToEvacuate(cluster, node, config)
+    .filter(({ vmid }) =>
+      hooks.some((call) => call.subject.kind === 'guest' && call.subject.guest?.vmid === vmid && hasHookRefused(call, hooks)),
+    )
+    .map((guest) => ({ vmid: guest.vmid, method: chooseEvacuationMethod(guest, cluster, config) }));
+}
+
 async function findLimitForDrain(error: PauseError, node: string, context: RunContext): Promise<NodeLimit | undefined> {
   const run = context.state();
   if (getPauseCodeProperties(error.code).stuck !== true || findNodeLimit(run, node) !== undefined) return undefined;
@@ -68,6 +105,7 @@ async function findLimitForDrain(error: PauseError, node: string, context: RunCo
     evidence,
     advice,
     stuckGuests,
+    ...(stuckGuests.some(({ mayStop }) => mayStop === true) ? { isLasting: true } : {}),
   };
 }
 
@@ -78,7 +116,10 @@ async function readStuckGuests(node: string, context: RunContext): Promise<NonNu
   const remaining = listGuestsToEvacuate(cluster, node, config).map((guest) => ({
     vmid: guest.vmid,
     method: chooseEvacuationMethod(guest, cluster, config),
-    ...omitUndefined({ lock: guest.lock }),
+    ...omitUndefined({
+      lock: guest.lock,
+      mayStop: listMovesOfGuest(context.state(), guest.vmid).some(({ mayStop }) => mayStop === true) || undefined,
+    } as const),
   }));
   const failed = remaining.filter(
     ({ vmid, lock }) => lock !== undefined || listMovesOfGuest(context.state(), vmid).some(({ end }) => end === 'stayed'),

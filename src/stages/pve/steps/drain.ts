@@ -41,9 +41,11 @@ export const drainHandler: StepHandler<DrainStep> = {
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
     const goal = { goal: 'off-node', step } as const;
     const session = createDrainSession(step, context);
-    session.memory = { ...session.memory, firstVmids: (await readFirstGuests(step.node, context)).map(({ vmid }) => vmid) };
+    const firstVmids = (await readFirstGuests(step.node, context)).map(({ vmid }) => vmid);
+    const announcesLate = step.sparesStopped !== true && firstVmids.length > 0;
+    session.memory = { ...session.memory, firstVmids, announcesLate };
     // The guest decisions ask for requests, the window and the alerts again after this wait.
-    if (step.sparesStopped !== true) await announceReboot(step.node, 'shutdown', context);
+    if (step.sparesStopped !== true && !announcesLate) await announceReboot(step.node, 'shutdown', context);
     const result = await moveGuests(goal, session, session.memory.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
     if (result.kind === 'reached') return;
     const obstacles = (await evaluateIfReadable((situation) => listDrainObstacles(step, situation), session)) ?? [];
