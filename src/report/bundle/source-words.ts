@@ -215,7 +215,7 @@ not-allowed-nodes not-approved not-back not-due not-enabled not-enrolled not-exc
 not-now not-quorate not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report
 notice notieragent notification notifications notify notime notmounted noup nouveau now npm npm.ca_file npm.certificate
 npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null
-number numbered numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 object object_misplaced object_unfound observation observed
+number numbered numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 obey object object_misplaced object_unfound observation observed
 obstacle obstacles occur occurrence octopus od odd of off off-node offer offered offers offline offline-migration offset often ok
 ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on
 on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only
