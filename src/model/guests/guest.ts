@@ -207,9 +207,11 @@ export function formatUnlockCommand({ kind, vmid }: { readonly kind: GuestKind; 
   return `${getGuestCliTool(kind)} unlock ${vmid}`;
 }
 
-export function formatGuestTitle(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'name'>): string {
+export function formatGuestTitle(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'name' | 'configuredName'>): string {
   const kind = guest.kind === 'qemu' ? 'vm' : 'ct';
-  return guest.name === '' ? `${kind} ${guest.vmid}` : `${kind} ${guest.vmid} (${guest.name})`;
+  // Records and plans find a guest by its title, so that must not change while its node reports no name.
+  const name = guest.name === '' ? (guest.configuredName ?? '') : guest.name;
+  return name === '' ? `${kind} ${guest.vmid}` : `${kind} ${guest.vmid} (${name})`;
 }
 
 export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string {

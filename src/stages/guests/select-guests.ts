@@ -39,10 +39,8 @@ export function selectGuestsToPatch(
     const name = findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name;
     const reason =
       getGuestSkipReason(name, guest, 'guests.patch', findSelectionProblem(guest, config)) ?? getNodeHoldSkipReason(guest, cluster);
-    // A dead node reports no names, and the guest's record is found by its title.
-    const subject = formatGuestTitle({ ...guest, name: guest.configuredName ?? guest.name });
     if (reason === undefined) guests.push(guest);
-    else skipped.push({ subject, ...reason });
+    else skipped.push({ subject: formatGuestTitle(guest), ...reason });
   }
   for (const selector of selectors) {
     // The preflight checks warn about it.

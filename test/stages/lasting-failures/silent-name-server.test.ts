@@ -21,6 +21,7 @@ test('the timer patches a name server after a short wait while the node of the o
   assert.deepEqual(listUnfixed(), [110, 111]);
   await until(11, '03:10');
   assert.deepEqual(listUnfixed(), [110]);
+  await until(11);
   assert.match((await type('status')).output, /Open problem of ct 110 \(dns1\): not patched/);
 });
 
