@@ -115,7 +115,7 @@ function listFalseAllClears(seen: Observations): readonly Occurrence[] {
 
 /** It is not enough that the machine appears in some list. */
 function showsProblem(status: string, machine: string): boolean {
-  return new RegExp(`problem of ${machine}|not patched: ${machine}|${machine} (\\S+ )?(failed|paused)`).test(status);
+  return new RegExp(`problem of ${machine}|not patched: ${machine}|${machine} (\\S+ )?(failed|paused|stopped at)`).test(status);
 }
 
 /** Each rollback discards data and so deserves its message. Finding the bad package may take a few, but they must come to an end. */

@@ -33,6 +33,7 @@ export const nodeEvents = {
   },
   'node-rebooted': defineNodeEvent(anyNode, { resource }, (life, node) => {
     rememberRunningGuests(life, node)();
+    life.world.log.record({ type: 'fault', text: `${node.name} is rebooted by hand`, effect: { kind: 'shuts-down', node: node.name } });
     life.world.boot.reboot(node, 'reboot');
   }),
   'node-upgraded': defineNodeEvent(anyNode, { resource, needsReboot: true }, (life, node) => {
