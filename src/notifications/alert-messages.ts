@@ -73,7 +73,7 @@ export function formatNews(begun: readonly Alert[], ended: readonly Alert[]): st
   const first = begun.find(({ source }) => source === 'machine') ?? begun[0];
   if (first === undefined) return ended.length === 0 ? undefined : `resolved: ${formatSubjects(ended)}`;
   // The evidence and the advice are left to the body.
-  const [cause = ''] = first.detail.split(/; |(?<!\d) \(/, 1);
+  const [cause = ''] = first.detail.split(/; |(?<!\b(?:vm|ct) \d+) \(/, 1);
   const more = begun.length === 1 ? '' : `, and ${begun.length - 1} more`;
   return `${`${first.subject} ${first.label}`.trim()}: ${toSingleLine(cause, maxCauseLength)}${more}`;
 }

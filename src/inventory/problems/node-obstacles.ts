@@ -26,7 +26,7 @@ export function recheckNodeObstacle(record: MachineRecord, { rows }: Inventory, 
     const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
     const now = findRemainingObstacle(title, checks, cluster, withoutMaintenanceWindows(withSchedule(runtime, schedule)).config);
     if (now === undefined) {
-      const advice = parseAdviceSteps(`wait for the timer, or patch it now: proxroll run${formatNodeRetryOption(title, schedule)}`);
+      const advice = parseAdviceSteps(`wait for the timer, or patch it now: proxroll run${formatNodeRetryOption(title, schedule)} --now`);
       return { ...work, cause: endedCause, advice, obstacle: { checks } };
     }
     if (redact(now.headline) === headline) return work;
