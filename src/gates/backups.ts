@@ -15,7 +15,7 @@ export type BackupVerdict =
    */
   | { readonly kind: 'missing' | 'running' | 'unknown'; readonly why: string };
 
-type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'>;
+type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'> & Partial<Pick<ClusterState, 'tasks'>>;
 
 /** The maximum backup age if `backups.newest` sets none. Eight days cover a weekly backup job plus the night on which it runs. */
 const defaultMaxAgeMs = 8 * 86_400_000;
@@ -54,11 +54,20 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
     const hasFailed = !isRunning && newestOwnMs(failures.get(guest.vmid)) > backupAtMs;
     const ageMs = state.takenAtMs - backupAtMs;
     if (ageMs <= maxAgeMs && !hasFailed) return { kind: 'ok' };
-    if (isRunning) return { kind: 'running', why: 'one is being made' };
+    if (isRunning)
+      return {
+        kind: 'running',
+        why: mayBeBackingUp(guest, state.tasks) ? 'one is being made' : 'it is locked for one, but no backup task is running',
+      };
     if (unreadable !== undefined) return { kind: 'unknown', why: unreadable };
     if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
     return { kind: 'missing', why: Number.isFinite(ageMs) ? `${formatDuration(ageMs)} old` : 'none' };
   };
+}
+
+/** An interrupted backup leaves its lock, so only a task shows that one is being made. */
+export function mayBeBackingUp({ node }: GuestFacts, tasks: BackupState['tasks']): boolean {
+  return tasks?.known !== true || tasks.value.some((task) => task.type === 'vzdump' && task.node === node);
 }
 
 /** Creates a function that returns when a guest got its VMID, or 0 if that is unknown. Older backups are those of another guest. */
@@ -74,9 +83,7 @@ export function formatBackupAdvice(
   guests: readonly GuestFacts[],
   { storages, tasks, backupListings = [] }: Pick<ClusterState, 'storages' | 'tasks' | 'backupListings'>,
 ): string {
-  const isBackingUp = ({ node }: GuestFacts): boolean =>
-    !tasks.known || tasks.value.some((task) => task.type === 'vzdump' && task.node === node);
-  if (verdict === 'running' && guests.some(isBackingUp)) return 'wait until the backup has finished';
+  if (verdict === 'running' && guests.some((guest) => mayBeBackingUp(guest, tasks))) return 'wait until the backup has finished';
   const repaired = verdict === 'unknown' ? backupListings.find(({ backups }) => !backups.known) : undefined;
   const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
     const storage = chooseBackupStorage(node, valueOrDefault(storages, []), repaired);

@@ -15,7 +15,7 @@ import type { UpcomingRun } from '../../notifications/upcoming-run-message.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { AlarmLog, MachineConditions } from './alarm-log.ts';
 import { isWaitingWorkDone, listRemarks, waitingWorkTopic } from '../../notifications/remarks.ts';
-import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
+import { listMachinesLackingApproval, listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { formatHookRecordTitle } from '../../model/run/hook.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 
@@ -148,6 +148,7 @@ export function listBlockerKeys(findings: readonly Finding[]): readonly string[]
 function listEmptyPlanKeys(plan: Plan, findings: readonly Finding[]): readonly string[] {
   return [
     ...findings.filter(({ check }) => check === 'kernel-series' || check === 'lead-node').map(getFindingKey),
+    ...listMachinesLackingApproval(plan).map((subject) => `not-approved/${subject}`),
     ...listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => withheld.map(({ cause }) => `${cause}/${subject}`)),
   ];
 }

@@ -108,9 +108,9 @@ async function showPlan(
     const needsApproval = findSchedule(await session.config(), getScheduleName(plan))?.config.timer === 'approved-plans';
     if (timerLimits.length > 0 && (needsApproval || (next?.startsMs ?? session.globals.schedule) !== undefined))
       session.print(formatTimerLimits(timerLimits, session.textOptions().width));
-    // The timer skips some blockers, and waits for others.
-    const canTimerRun = timerLimits.length > 0 || findings.filter(isBlockingFinding).every(({ passes }) => passes === true);
-    if (blocked && needsApproval && canTimerRun && blockingRun === undefined && !isEmptyPlan(plan))
+    // The timer skips some blockers, and waits for others. Its limits are not predicted while it would wait.
+    const mayTimerRun = timerLimits.length > 0 || findings.filter(isBlockingFinding).some(({ passes }) => passes === true);
+    if (blocked && needsApproval && mayTimerRun && blockingRun === undefined && !isEmptyPlan(plan))
       session.print(`To approve this plan: proxroll approve ${digest}`);
     if (!blocked && !isEmptyPlan(plan))
       session.print(

@@ -1,6 +1,12 @@
 /** Checks that running guests have a recent backup before they or their nodes are patched. */
 import { isGuestConfiguredForPatching, getMaxBackupAgeMs } from '../../../../config/machine-settings.ts';
-import { createBackupChecker, formatBackupAdvice, getMaxBackupAgeOrDefaultMs, type BackupVerdict } from '../../../../gates/backups.ts';
+import {
+  createBackupChecker,
+  formatBackupAdvice,
+  getMaxBackupAgeOrDefaultMs,
+  mayBeBackingUp,
+  type BackupVerdict,
+} from '../../../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
@@ -45,11 +51,12 @@ function checkNodeBackups(
   const { cluster, config } = context;
   const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'planned';
   const severity = isPatched ? 'blocker' : 'warning';
+  const isBackingUp = withoutBackup.some(({ guest }) => mayBeBackingUp(guest, cluster.tasks));
   const advise = (kind: GuestWithoutBackup['kind']): string => formatAdvice(kind, filterByKind(kind, withoutBackup), context);
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
     ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
-      return { ...finding, advice: advise('running'), passes: true };
+      return { ...finding, advice: advise('running'), ...(isBackingUp ? { passes: true } : {}) };
     }),
     ...describeUnknownBackups(filterByKind('unknown', withoutBackup), node, isPatched).map((finding) => {
       return { ...finding, advice: advise('unknown') };

@@ -92,9 +92,19 @@ testCheck('backups', [
 ]);
 
 test('marks a running backup as a transient blocker', () => {
-  const findings = runCheck('backups', required([stored(50)], kernelPending, 'backup'));
+  const input = required([stored(50)], kernelPending, 'backup');
+  const task = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: 0 };
+  const findings = runCheck('backups', { ...input, cluster: { ...input.cluster, tasks: knownValue([task]) } });
   assert.deepEqual(
     findings.map(({ severity, evidence, passes }) => ({ severity, evidence, passes })),
     [{ severity: 'blocker', evidence: 'one is being made', passes: true }],
+  );
+});
+
+test('does not wait for the backup of a guest whose lock is left over', () => {
+  const findings = runCheck('backups', required([stored(50)], kernelPending, 'backup'));
+  assert.deepEqual(
+    findings.map(({ severity, evidence, passes }) => [severity, evidence, passes]),
+    [['blocker', 'it is locked for one, but no backup task is running', undefined]],
   );
 });
