@@ -26,6 +26,7 @@ export const decisionsGroup: AreaGroup = {
   extraTests: {
     'engine/safety/baselines': ['test/engine/safety/recovery-gate.test.ts', 'test/engine/safety/final-health-check.test.ts'],
     'engine/safety/served-resources': ['test/engine/safety/health-probes.test.ts', 'share-stays-stale-after-its-nas-has-restarted'],
+    'engine/safety/turn-permission': ['test/engine/schedules/hold-during-run.test.ts', 'run-deadline'],
     'engine/safety/configured-checks': ['test/secrets/old-documents.test.ts'],
     'engine/safety/service-probes': ['test/engine/safety/health-probes.test.ts', 'test/engine/safety/recovery-gate.test.ts'],
     'engine/safety/system-health': ['test/engine/safety/health-probes.test.ts'],

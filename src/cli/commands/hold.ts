@@ -112,9 +112,15 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
       ...omitUndefined({ replaced }),
     });
   const state = fromMs === undefined ? 'is on hold' : `will be on hold from ${formatDateTime(fromMs)}`;
-  session.print(`${title} ${state}${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Release it with: ${target.release}`);
+  const hint = fromMs === undefined || kept.length === 0 ? 'Release it with' : describePlannedRelease(isHeld);
+  session.print(`${title} ${state}${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. ${hint}: ${target.release}`);
   if (replaced !== undefined) session.print(`This replaces the previous hold: ${summarizeHoldFile({ text: replaced })}`);
   printKeptPeriods(session, kept);
+}
+
+/** `unhold` cannot single out one planned hold among others. */
+function describePlannedRelease(isHeld: boolean): string {
+  return isHeld ? 'Once the current hold is over, release all planned holds with' : 'Release all planned holds with';
 }
 
 function joinPeriods(periods: readonly HoldPeriod[]): string | undefined {

@@ -52,7 +52,12 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .description('save the state of the schedules for dashboards (used by proxroll-page-status.service)')
     .action(async () => {
       const actions = await session.connectWithoutSecrets();
-      const schedules = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
+      const statuses = (await actions.readSchedules({ includesOnlySchedule: true })) ?? [];
+      const schedules = await Promise.all(
+        statuses.map(async (status) =>
+          status.isOnHold === true ? { ...status, startAfterHoldMs: (await actions.readNextAttempt(status.name))?.atMs } : status,
+        ),
+      );
       const problems = await actions.readOpenProblems();
       const hasOrphanedDrain = (await findOrphanedDrain(session, actions)) !== undefined;
       await actions.saveScheduleSummary(summarizeSchedules(schedules, problems, hasOrphanedDrain, session.environment.clock.now()));

@@ -295,3 +295,8 @@ export function findUpcomingReboot(node: string, { steps, plan }: Pick<RunState,
   if (steps.get(buildNodeStepId(node, 'upgrade'))?.status !== 'waiting') return undefined;
   return plan?.nodePlans.find((other) => other.node === node)?.steps.find((step): step is RebootStep => step.kind === 'reboot');
 }
+
+/** Returns true if the timer has started the run, and no person has taken it over since. */
+export function isRunUnattended({ trigger, isResumedByPerson, handover }: RunState): boolean {
+  return trigger === 'timer' && isResumedByPerson !== true && handover === undefined;
+}

@@ -45,6 +45,9 @@ function isHeldUpByReservation(subject: string, { plan, nodesDone }: RunState): 
 /** An `update` command that declines counts even if packages were installed, because no update status shows the outdated application. */
 function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
   if (findNodeLimit(state, turn.node) !== undefined) return true;
+  // No later run will do this reboot, and nobody has watched this one skip it.
+  const rebootWave = state.waves.find(({ wave }) => wave === `after:${turn.node}`);
+  if (state.trigger === 'timer' && rebootWave?.lacksShutdownPolicy === true) return true;
   return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
 }
 

@@ -6,7 +6,7 @@ import type { RunEvent } from '../../model/run/event.ts';
 import type { PauseError, Postponement } from '../../model/run/pause.ts';
 import { listChangedNodes, listUnverifiedNodes } from '../journal/changed-nodes.ts';
 import { applyJournalEntry } from '../journal/run-state-reducer.ts';
-import type { RunState } from '../journal/run-state.ts';
+import { isRunUnattended, type RunState } from '../journal/run-state.ts';
 import type { RunContext } from '../run-context.ts';
 import { createNextWindowPause, getConfiguredWindowStatus } from '../safety/time-left.ts';
 import { hasHookRefused } from '../../model/run/hook.ts';
@@ -35,7 +35,7 @@ export function isHarmless(pause: PauseError, context: RunContext): boolean {
     state.guests.some(({ how, to, targetError }) => how === 'start' && to === node && targetError !== undefined);
   const lastHook = state.hooks.at(-1);
   return mayPostponeRun(pause.code, pause.reason, {
-    isUnattended: state.trigger === 'timer' && state.isResumedByPerson !== true && state.handover === undefined,
+    isUnattended: isRunUnattended(state),
     changedNodes,
     unverifiedNodes: [...listUnverifiedNodes(state), ...changedNodes.filter(hasRefusedGuest)],
     temporaryChanges: state.temporaryChanges,

@@ -22,7 +22,7 @@ import { endSuccessfulTurn, executeUndoSteps, hasMachineUndoStarted, isMachineFi
 import { isRestartStep, isUnverifiedSinceSnapshot, mustFinishBeforePause, wasVerifiedWithoutRestart } from './turn-progress.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
 import type { MachinePatchStage } from '../runtime.ts';
-import { assertEnoughTimeToPatchMachine, estimateMachineTurn } from '../safety/time-left.ts';
+import { estimateMachineTurn } from '../safety/time-left.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
@@ -36,6 +36,7 @@ import { RestartQueue } from './restart-queue.ts';
 import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, type LockedGuest } from './locked-guests.ts';
 import { readBackupWaitLimitMs, waitForBackupJobs } from '../safety/backup-job-gate.ts';
 import { catchTransientError } from '../steps/transient-errors.ts';
+import { assertTurnMayBegin } from '../safety/turn-permission.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -304,7 +305,7 @@ async function runTurn(
   if (hasTurnBegun(node, context) && context.state().pauses.length > 0) await stage.admitResumedTurn?.(machinePlan, context);
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
-    assertEnoughTimeToPatchMachine(node, estimateMachineTurn(steps), context);
+    await assertTurnMayBegin(node, estimateMachineTurn(steps), context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachinePatchSteps(node, context.state()).upgrade, queues, context);

@@ -22,6 +22,8 @@ import { beginStepDisruptions } from './disruptions.ts';
 import { waitForObstaclesToClear, type Obstacle } from './obstacles.ts';
 import { assertWindowOpen } from './time-left.ts';
 import { admitGuestsOfStep } from '../planning/admit-step.ts';
+import { isDisruptiveStep } from '../../model/plan/step-disruption.ts';
+import { assertClusterNotOnHold } from './turn-permission.ts';
 
 export interface StepAttempt {
   readonly step: Step;
@@ -46,6 +48,7 @@ export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunCon
   const confirm = async (isStale: boolean): Promise<StepCrashRecoveryData> => {
     if (isStale) {
       await assertNotHalted(step, conditions, context);
+      if (conditions.needsOpenWindow && !hasDisruptionBegun(step.node, context)) await assertClusterNotOnHold(step.node, context);
       await attempt.recheck();
     }
     const memo = await attempt.readMemo();
@@ -116,6 +119,12 @@ async function assertNotHalted(step: Step, conditions: StepConditions, context: 
   // The process is also stopped when it loses the cluster lock. It still undoes its changes, but must not begin anything new.
   if (conditions.requests === 'pause-and-cancel' && context.stop.aborted) throw new ProcessStoppedError(step);
   if (conditions.needsOpenWindow) assertWindowOpen(`the step "${title}" was not started`, context);
+}
+
+function hasDisruptionBegun(machine: string, context: RunContext): boolean {
+  return [...context.state().steps.values()].some(
+    ({ step, status }) => step.node === machine && status !== 'waiting' && isDisruptiveStep(step),
+  );
 }
 
 function getConditions(step: Step, progress: StepSituation['progress'], context: RunContext): StepConditions {

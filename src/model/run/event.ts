@@ -119,6 +119,8 @@ export type RunEvent =
       readonly left?: string;
       /** True if the node is not rebooted and its Ceph daemons still run the binaries from before an upgrade. */
       readonly hasOutdatedCeph?: true;
+      /** True if a single server's reboot is left out, because its guests may not be shut down. */
+      readonly lacksShutdownPolicy?: true;
       readonly failed?: MachinePatchFailure;
     }
   /** `findings` are the check results for the cluster state that the plan was made from. `approval` is present if the run uses one. */

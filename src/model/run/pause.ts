@@ -57,6 +57,7 @@ const traitsByPauseCode = {
   'foreign.unparsable': { isObstacle: true },
   'window.closed': { affectsWholeRun: true, severity: 'warning' },
   'run.deadline': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
+  'cluster.held': { affectsWholeRun: true, severity: 'warning', isObstacle: true },
   'lock.lost': { affectsWholeRun: true },
   'service.killed': { affectsWholeRun: true },
   'cluster.unready': { affectsWholeRun: true },

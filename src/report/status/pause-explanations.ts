@@ -206,6 +206,10 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means: 'There is not enough time to patch the next node within the time limit for the whole run (`deadlines.run`). No node is offline.',
     fix: 'Raise `deadlines.run`, or run `proxroll cancel` and start a new run for the remaining nodes.',
   },
+  'cluster.held': {
+    means: 'A hold on the cluster began during a scheduled run. The run finished the machines that it was changing, and began no others.',
+    fix: 'Wait for the first scheduled run after the hold. A run that you start or resume by hand ignores the hold.',
+  },
   'lock.lost': {
     means:
       "This run's lock in `/etc/pve/priv/lock` has expired or belongs to another run. It expires when `/etc/pve` cannot be written for two minutes, usually because quorum was lost.",

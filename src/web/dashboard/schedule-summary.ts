@@ -23,8 +23,13 @@ const summarySchema = z.object({
 
 export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
 
+interface SummarizedSchedule extends ScheduleStatus {
+  /** The first start after the hold that skips the next one. */
+  readonly startAfterHoldMs?: number | undefined;
+}
+
 export function summarizeSchedules(
-  schedules: readonly ScheduleStatus[],
+  schedules: readonly SummarizedSchedule[],
   problems: readonly MachineProblem[],
   hasOrphanedDrain: boolean,
   nowMs: number,
@@ -37,9 +42,11 @@ export function summarizeSchedules(
   };
 }
 
-function findNextWorkMs({ resumesAtMs, nextRunAtMs, isOnHold, missesWindow, heldUpBy, blockers }: ScheduleStatus): number | undefined {
-  const isSkipped = isOnHold === true || missesWindow === true || heldUpBy !== undefined || blockers !== undefined;
-  return resumesAtMs ?? (isSkipped ? undefined : nextRunAtMs);
+function findNextWorkMs(schedule: SummarizedSchedule): number | undefined {
+  const { resumesAtMs, nextRunAtMs, isOnHold, startAfterHoldMs, missesWindow, heldUpBy, blockers } = schedule;
+  if (resumesAtMs !== undefined || heldUpBy !== undefined || blockers !== undefined) return resumesAtMs;
+  if (isOnHold === true) return startAfterHoldMs;
+  return missesWindow === true ? undefined : nextRunAtMs;
 }
 
 export function writeScheduleSummary(store: StateStore, summary: ScheduleSummary): Promise<void> {

@@ -28,7 +28,7 @@ export const dashboardStatusSchema = z
     refreshedAt: time('When the machines were last checked for updates.'),
     lastRunOutcome: z.enum(runOutcomes).optional().describe('The outcome of the unfinished run, or else of the latest one.'),
     lastRunAt: time('The time of the last event of that run.'),
-    nextRunAt: time('When the timer next starts or continues a run. A schedule whose next start will be skipped is left out.'),
+    nextRunAt: time('When the timer next starts or continues a run. Starts during a hold, and schedules that cannot start, are left out.'),
   })
   .meta({ title: `GET ${dashboardStatusPath}`, description: 'A value that is unknown is omitted, and never reported as 0.' });
 

@@ -42,6 +42,14 @@ test('the hold in force and a later one are set and released separately', async 
   assert.match(await site.type('unhold --cluster'), /was not on hold/);
 });
 
+test('the hint after a planned hold says what unhold would release', async () => {
+  const site = await TimerSite.make(config);
+  assert.match(await site.type('hold --cluster --from 2026-12-18'), /Release it with: proxroll unhold/);
+  assert.match(await site.type('hold --cluster --from 2026-07-01 --until 1w'), /Release all planned holds with: proxroll unhold/);
+  assert.match(await site.type('hold --cluster --until 2d'), /Release it with: proxroll unhold/);
+  assert.match(await site.type('hold --cluster --from 2026-08-01 --until 1w'), /Once the current hold is over, release all planned/);
+});
+
 test('refuses wrong times, and never lifts a hand-written hold for a later one', async () => {
   const site = await TimerSite.make(config, { nodes: { pve1: { files: { '/etc/proxroll/hold': 'from: 2027-01-01\nask Anna' } } } });
   assert.match(await site.type('hold --cluster --from soon'), /give --from a value/);

@@ -158,7 +158,7 @@ test('a schedule that misses its window is failing, one on hold is not, and neit
 
 test('a schedule whose runs are postponed is failing once it is stale', () => {
   const lastRun = { run: '20261122-0400-3fa9', outcome: 'postponed', atMs: 1 } as const;
-  const schedules = [{ name: 'nightly', times: [], requiresApproval: false, staleAtMs: 5, lastRun }];
+  const schedules = [{ name: 'nightly', times: [], requiresApproval: false, staleAtMs: 5, nextRunAtMs: 9, lastRun }];
   assert.equal(summarizeSchedules(schedules, [], false, 4).failingSchedules, 0);
   assert.equal(summarizeSchedules(schedules, [], false, 6).failingSchedules, 1);
 });

@@ -36,6 +36,8 @@ export function findMissingDataForRebootDecision(name: string, cluster: ClusterS
 export interface RebootDecision {
   readonly reasons: readonly string[];
   readonly left?: string;
+  /** True if the settings want the reboot of a single server, but do not let its guests be shut down. */
+  readonly lacksShutdownPolicy?: true;
 }
 
 /**
@@ -61,6 +63,7 @@ export function decideReboot(
     : {
         reasons: [],
         left: `a reboot is due (${reasons.join('; ')}) but was skipped, because ${blocker}${formatRebootAdvice(name, cluster, config)}`,
+        ...(isNodeNeverRebooted(config, name) ? {} : { lacksShutdownPolicy: true }),
       };
 }
 

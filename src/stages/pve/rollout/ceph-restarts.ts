@@ -4,7 +4,7 @@
  */
 import { pauseBetweenMachinesIfRequested, betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { assertEnoughTimeToPatchMachine } from '../../../engine/safety/time-left.ts';
+import { assertTurnMayBegin } from '../../../engine/safety/turn-permission.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -101,7 +101,7 @@ async function restartUnlessSkipped(step: RestartCephStep, context: RunContext):
   // An unreachable node is not skipped, because the restart step waits for the node to respond.
   const skipReason = node.host.answered ? findNodeSkipReason(node, config, context.state().only) : undefined;
   if (skipReason !== undefined) return `the node is ${skipReason.why}`;
-  assertEnoughTimeToPatchMachine(subject, [{ what: 'restart and recovery', ms: restartEstimateMs }], context);
+  await assertTurnMayBegin(subject, [{ what: 'restart and recovery', ms: restartEstimateMs }], context);
   await executeStep(step, context);
   return undefined;
 }

@@ -32,7 +32,7 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { hasPlannedDrain, drainAgainBeforeReboot, drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import { verifyEarlierTurnsOrPause, waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assertEnoughTimeToPatchNode, getMaxWaitBeforeRebootMs } from './time-budget.ts';
+import { assertNodeTurnMayBegin, getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { addRecentKernelErrors, buildTurnBaseline, recordTurnBaselines } from './turn-baselines.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
@@ -259,7 +259,7 @@ export async function waitForChecksAndAlerts(node: string, outer: RunContext): P
   if (await verifyEarlierTurnsOrPause(node, context)) return waitForChecksAndAlerts(node, outer);
   const findObstacle = async (): Promise<Obstacle | undefined> => {
     const obstacle = await findAlertObstacle(false, context);
-    if (obstacle !== undefined) await assertEnoughTimeToPatchNode(node, context);
+    if (obstacle !== undefined) await assertNodeTurnMayBegin(node, context);
     return obstacle;
   };
   return (await waitForObstaclesToClear(node, findObstacle, context)) ? waitForChecksAndAlerts(node, outer) : cluster;
@@ -267,13 +267,13 @@ export async function waitForChecksAndAlerts(node: string, outer: RunContext): P
 
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | 'nothing-to-do'> {
   const { config } = context.runtime;
-  await assertEnoughTimeToPatchNode(node, context);
+  await assertNodeTurnMayBegin(node, context);
   await waitForJobOnNode(node, context);
   await syncReplicasBeforeDrain(node, context);
   const cluster = await waitForChecksAndAlerts(node, context);
   if (await yieldTurnToBackupJobs(node, context)) return planUpgradeWave(node, context);
-  // The time limit is checked again, because waiting for the checks, for example during a backup, may have used up the remaining time.
-  await assertEnoughTimeToPatchNode(node, context);
+  // The time limit and the hold are checked again, because waiting for the checks, for example during a backup, may have taken hours.
+  await assertNodeTurnMayBegin(node, context);
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
   const planned =
     skipReason === undefined
@@ -351,7 +351,7 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const wave: PlannedStepGroup = {
     wave: `after:${node}`,
     steps: [...steps, ...listPlannedCanarySteps(node, context)],
-    ...omitUndefined({ left }),
+    ...omitUndefined({ left, lacksShutdownPolicy: decision.lacksShutdownPolicy }),
     ...(isCephOutdated ? { hasOutdatedCeph: true } : {}),
   };
   const stage = reasons.length === 0 ? 'planned' : 'rebooting';

@@ -12,19 +12,20 @@ import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import type { PatchDurationEstimate } from '../../../engine/runtime.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assertEnoughTimeToPatchMachine, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { assertTurnMayBegin } from '../../../engine/safety/turn-permission.ts';
 
 /** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
 
 /**
- * Checks that there is enough time left to patch the node.
+ * Checks that there is enough time left to patch the node, and that no hold on the cluster forbids it.
  *
- * @throws PauseError with the code `window.closed` or `run.deadline` if patching would not finish in time.
+ * @throws PauseError with the code `window.closed`, `run.deadline` or `cluster.held`.
  */
-export async function assertEnoughTimeToPatchNode(node: string, context: RunContext): Promise<void> {
+export async function assertNodeTurnMayBegin(node: string, context: RunContext): Promise<void> {
   const earlier = await readEarlierRuns(context.runtime.ports.store, context.state().run);
-  assertEnoughTimeToPatchMachine(node, estimateNodePatchPhaseDurations(context.state(), node, earlier), context);
+  await assertTurnMayBegin(node, estimateNodePatchPhaseDurations(context.state(), node, earlier), context);
 }
 
 /**

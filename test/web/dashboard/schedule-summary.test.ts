@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { summarizeSchedules } from '../../../src/web/dashboard/schedule-summary.ts';
+import { installUnattended, newKernel } from '../../engine/schedules/unattended-site.ts';
+import { auditor, tokenSecret } from '../fake-proxmox-login.ts';
+import { serveProgramPages } from '../program-pages.ts';
+
+async function readDashboard(site: Awaited<ReturnType<typeof installUnattended>>): Promise<string> {
+  await site.type('web summarize');
+  const pages = await serveProgramPages(site.program, { 'dashboard@pve!status': { '/': auditor } });
+  const headers = { authorization: `PVEAPIToken=dashboard@pve!status=${tokenSecret}` };
+  const { body } = await pages.answers({ method: 'GET', path: '/api/status', headers, body: '', from: '192.0.2.7' });
+  await pages.close();
+  return body;
+}
+
+test('a schedule whose timer is off is failing once it is stale', () => {
+  const schedules = [{ name: 'nightly', times: [], requiresApproval: false, staleAtMs: 5 }];
+  assert.equal(summarizeSchedules(schedules, [], false, 4).failingSchedules, 0);
+  assert.equal(summarizeSchedules(schedules, [], false, 6).failingSchedules, 1);
+});
+
+test('the next run is the first one after a hold of several nights', async () => {
+  const site = await installUnattended({ nodes: { pve1: {} } });
+  await site.type('hold --cluster --until 2026-04-09');
+  assert.match(await readDashboard(site), /"nextRunAt": ?"2026-04-09T01:00:00.000Z"/);
+});
+
+test('a single server that may not shut its guests down needs attention until it has rebooted', async () => {
+  const site = await installUnattended({ nodes: { pve1: { newKernel } } });
+  await site.until(10);
+  assert.match(await readDashboard(site), /"state": ?"problems"/);
+  site.world.boot.reboot(site.world.node('pve1'));
+  await site.until(11);
+  assert.match(await readDashboard(site), /"needsAttention": ?false/);
+});
