@@ -133,7 +133,7 @@ test('names what will break, and leaves out replaced libraries', async () => {
     'warning: sorted by glibc 2.36: shop',
   ]);
   const { out } = await program.calls(['check', 'wiki', '--release', '13']);
-  assert.match(out, /^ +cd '\/opt\/my notes' && python3 -m venv .* \/dev\/stdin$/m);
+  assert.match(out, /^ +cd '\/opt\/my notes' && python3\.13 .* lib\/python3\.11\.old$/m);
   assert.match(out, /^ +pg_upgradecluster 15 main$/m);
 });
 

@@ -5,8 +5,11 @@ import { isValidPackageName, toSingleLine } from '../../../model/text/untrusted-
 
 export interface ReleaseSurvey {
   readonly architecture: string;
-  /** The virtual environments of Debian's Python 3.11, each with the unit and cron files that name it. */
-  readonly venvs: readonly { readonly path: string; readonly usedBy: readonly string[] }[];
+  /**
+   * The virtual environments with modules for Debian's Python 3.11, each with the unit and cron files that name it. The version in
+   * `pyvenv.cfg` is ignored, because a repair changes it before it has installed anything.
+   */
+  readonly venvs: readonly { readonly path: string; readonly usedBy: readonly string[]; readonly usesSystemPackages: boolean }[];
   readonly hasSearchTimedOut: boolean;
   /** What pip has installed outside any virtual environment. */
   readonly pipPackages: readonly string[];
@@ -42,8 +45,9 @@ found=$(timeout ${searchTimeoutS} find / /opt /srv /home /var /usr/local -xdev -
   -o -type f -name pyvenv.cfg -printf '%h\n' 2>/dev/null)
 [ $? != 124 ] || echo timeout
 printf '%s\n' "$found" | sort -u | while IFS= read -r venv; do
-  grep -Eqs '^home *= *(/usr)?/bin/?$' "$venv/pyvenv.cfg" && grep -Eq '^version(_info)? *= *3\.11' "$venv/pyvenv.cfg" || continue
+  grep -Eqs '^home *= *(/usr)?/bin/?$' "$venv/pyvenv.cfg" && [ -d "$venv/lib/python3.11/site-packages" ] || continue
   printf 'venv\t%s\n' "$venv"
+  ! grep -Eiq '^include-system-site-packages *= *true' "$venv/pyvenv.cfg" || printf 'venv-system\t%s\n' "$venv"
   grep -rlsF -e "$venv/" $jobs /lib/systemd/system | sort | emit venv-user "$venv"
 done
 ls /usr/local/lib/python3.11/dist-packages 2>/dev/null | sed -En 's/-[^-]*\.(dist|egg)-info$//p' | emit pip
@@ -82,7 +86,11 @@ export const releaseSurveyQuery: Query<ReleaseSurvey> = textQuery(
       throw createUnparsableOutputError(source, 'a complete list of applications', text);
     return {
       architecture,
-      venvs: list('venv').map((path) => ({ path, usedBy: listFor('venv-user', path) })),
+      venvs: list('venv').map((path) => ({
+        path,
+        usedBy: listFor('venv-user', path),
+        usesSystemPackages: list('venv-system').includes(path),
+      })),
       hasSearchTimedOut: list('timeout').length > 0,
       pipPackages: list('pip'),
       phpReferences: list('php-reference'),

@@ -33,14 +33,29 @@ function warnOfAny(names: readonly string[], headline: string, advice: string): 
   return names.length === 0 ? [] : [buildWarning(headline, formatList(names), advice)];
 }
 
-function describeVenv({ path, usedBy }: ReleaseSurvey['venvs'][number]): ReleaseProblem {
-  const folder = posixQuote(path);
-  const upgrade = `python3 -m venv --upgrade ${folder}`;
-  const reinstall = 'bin/pip freeze --path lib/python3.11/site-packages | bin/pip install -r /dev/stdin';
+/** The command can be repeated after a failure. Only its last step takes the environment out of the survey. */
+function formatVenvRepair({ path, usesSystemPackages }: ReleaseSurvey['venvs'][number]): string {
+  return [
+    `cd ${posixQuote(path)}`,
+    // Nothing is changed before the upgrade, or without the package python3-venv.
+    'python3.13 -m ensurepip --version',
+    // venv keeps existing links, even if their target is gone. Scripts and units may name any of the three.
+    'rm -f bin/python bin/python3',
+    'ln -sf python3 bin/python3.11',
+    `python3.13 -m venv --upgrade ${usesSystemPackages ? '--system-site-packages ' : ''}"$PWD"`,
+    // The setuptools that Python 3.11 puts into each environment does not run on 3.13.
+    'bin/pip freeze --exclude setuptools --path lib/python3.11/site-packages >modules-3.11.txt',
+    'bin/pip install -r modules-3.11.txt',
+    'mv lib/python3.11 lib/python3.11.old',
+  ].join(' && ');
+}
+
+function describeVenv(venv: ReleaseSurvey['venvs'][number]): ReleaseProblem {
+  const { path, usedBy } = venv;
   return buildWarning(
     `the virtual environment ${path} loses its modules with Python 3.13`,
     usedBy.length === 0 ? 'it was made with Python 3.11' : `it is used by ${formatList(usedBy)}`,
-    `after the upgrade, reinstall its application, or rebuild it as its owner by running: cd ${folder} && ${upgrade} && ${reinstall}`,
+    `after the upgrade, reinstall its application in a new environment, or install python3-venv and rebuild this one as its owner by running: ${formatVenvRepair(venv)}`,
   );
 }
 

@@ -54,7 +54,7 @@ export const releaseCheckExplanations = {
     means:
       "Something in a guest depends on Debian 12's Python, PHP or PostgreSQL, or needs preparation according to Debian's release notes.",
     fix: 'Make the repair that the finding describes, inside the guest. After the upgrade, the same check lists those that remain.',
-    more: 'Virtual environments are searched eight levels deep, on the file systems of `/`, `/opt`, `/srv`, `/home`, `/var` and `/usr/local`. If PostgreSQL 17 has created an empty cluster of the same name, drop that before you move the data.',
+    more: 'Virtual environments are searched eight levels deep, on the file systems of `/`, `/opt`, `/srv`, `/home`, `/var` and `/usr/local`. Each is listed while it has the folder `lib/python3.11`, which the printed repair renames last. If pip cannot install a module, correct its line in `modules-3.11.txt`, and repeat the last two commands. If PostgreSQL 17 has created an empty cluster of the same name, drop that before you move the data.',
   },
   'release-boot': {
     means: 'An upgraded node would not boot the new kernel, or has new versions of configuration files that you had changed.',
