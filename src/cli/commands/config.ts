@@ -102,12 +102,20 @@ async function printSuggestion(session: CliSession): Promise<void> {
     if (error.code === 'ENOENT') return '';
     throw error;
   });
-  const { addition, obstacles } = await actions.suggestConfig({ file, text });
+  const { addition, obstacles, guestsAtRisk } = await actions.suggestConfig({ file, text });
   const command = configFile === undefined ? 'proxroll' : `proxroll -c ${posixQuoteAll([file])}`;
   if (addition === '') session.printNotice(`There is nothing to add to ${file}.`);
   else session.print(addition);
   if (addition !== '' && session.environment.out.isTerminal)
     session.printNotice(`\nNothing was written. To append these lines:\n    ${command} config suggest >> ${posixQuoteAll([file])}`);
+  if (guestsAtRisk.length > 0)
+    session.printNotice(
+      [
+        '\nWarning: an automatic rollback could discard recent data of these servers:',
+        ...guestsAtRisk.map((guest) => `  ${formatGuestTitle(guest)}`),
+        'To prevent that, set "snapshot: keep" in their entries under guests.patch.',
+      ].join('\n'),
+    );
   if (obstacles.length === 0) return;
   const titles = groupSimilarFindings(obstacles).map(([finding]) => `  ${formatFindingTitle(finding)}`);
   session.printNotice(['', 'This would still prevent a run or a reboot:', ...titles, `For the fixes: ${command} check`].join('\n'));

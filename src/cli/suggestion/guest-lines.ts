@@ -4,6 +4,7 @@ import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { formatGuestSelector, hasTag, isSameTag, parseGuestSelector } from '../../model/guests/selector.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { mayOverrideSnapshot, risksData } from './data-risk.ts';
 import { chooseGroups, findExclusion, isSelected, withPatchEntry, wouldAddGuest } from './guest-groups.ts';
 import type { GuestProfile } from './guest-profile.ts';
 import { chooseGroupProtection, chooseGuestProtection, formatProtection, type SiteFacts } from './protection.ts';
@@ -22,7 +23,7 @@ export function suggestSingleGuests(profiles: readonly GuestProfile[], site: Sit
   return added.length === 0 ? [] : [...protectionComment, ...added.map((profile) => formatGuestLine(profile, site))];
 }
 
-/** Covers the guests about which the configuration says nothing yet. */
+/** Covers the guests about which the configuration says nothing yet, and the databases that only a group covers. */
 export function suggestAllGuests(profiles: readonly GuestProfile[], written: SiteFacts): readonly string[] {
   const frozen = profiles.filter(({ guest }) => hasTag(guest, 'frozen'));
   const excludesFrozen = frozen.length > 0 && frozen.every(({ guest }) => wouldAddGuest('all', guest, written.config));
@@ -35,30 +36,23 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
   const single = others.filter((one) => (grouped.has(one) ? chooseGuestProtection(one, site).exception !== undefined : one.isPatchable));
   const leftOut = others.filter((one) => !grouped.has(one) && !one.isPatchable);
   const selected = profiles.filter(({ guest }) => isSelected(guest, site.config));
+  const atRisk = selected.filter((one) => risksData(one, site.config) && mayOverrideSnapshot(one, site.config));
   return [
-    ...(groups.length + single.length === 0 ? [] : protectionComment),
+    ...(groups.length + single.length + atRisk.length === 0 ? [] : protectionComment),
     ...groups.map(({ key }) => `${formatEntry(key, formatProtection(chooseGroupProtection(site)))} # includes future guests`),
     ...commentOn(
       'Included, but not inspected for a database',
       others.filter((one) => grouped.has(one) && one.inside === undefined),
     ),
     ...single.map((profile) => formatGuestLine(profile, site)),
+    ...atRisk.map((profile) => formatKeepLine(profile, site)),
     ...[...new Set(groups.flatMap(({ unprotected }) => unprotected))].map(({ guest }) => formatUnchangedGuest(guest, site)),
     ...(excludesFrozen ? ['tag:frozen: never'] : []),
     ...(excluded.length === 0 ? [] : ['# These need a decision of yours; see "Other machines" in docs/guest-updates.md.']),
     ...excluded.map((one) => addNote(`${one.guest.vmid}: false`, `${one.guest.name}: ${findExclusion(one, site) ?? ''}`)),
     ...commentOn('Left out; "proxroll guests" says why', leftOut),
-    ...commentOn(
-      'Consider snapshot: keep, because a rollback would discard their data',
-      selected.filter((one) => risksData(one, site)),
-    ),
     ...suggestRecipes([...selected, ...others], leftOut, profiles, site),
   ];
-}
-
-function risksData({ guest, inside }: GuestProfile, { config }: SiteFacts): boolean {
-  const { snapshot } = resolveGuestPatchSettings(config, guest);
-  return inside?.dataServer !== undefined && inside.canSnapshot && snapshot !== false && snapshot !== 'keep';
 }
 
 function commentOn(text: string, profiles: readonly GuestProfile[]): readonly string[] {
@@ -73,6 +67,12 @@ function formatGuestLine(profile: GuestProfile, site: SiteFacts): string {
   const { vmid, name } = profile.guest;
   const protection = chooseGuestProtection(profile, site);
   return addNote(formatEntry(vmid, [`name: ${quoteName(name)}`, ...formatProtection(protection)]), protection.exception);
+}
+
+/** The guest inherits its other settings as before. */
+function formatKeepLine(profile: GuestProfile, site: SiteFacts): string {
+  const { vmid, name } = profile.guest;
+  return addNote(formatEntry(vmid, [`name: ${quoteName(name)}`, 'snapshot: keep']), chooseGuestProtection(profile, site).exception);
 }
 
 function formatUnchangedGuest(guest: GuestFacts, { config }: SiteFacts): string {

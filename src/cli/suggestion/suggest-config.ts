@@ -9,13 +9,14 @@ import { isSetInConfigFile } from '../../config/source.ts';
 import { readBackupJobs } from '../../engine/planning/backup-jobs.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { GuestListRow } from '../../model/guests/guest.ts';
+import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { risksData } from './data-risk.ts';
 import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
 import { readGuestProfiles } from './guest-profile.ts';
 import type { SiteFacts } from './protection.ts';
@@ -33,6 +34,8 @@ export interface ConfigSuggestion {
   readonly addition: string;
   /** What would still prevent a run or a reboot. */
   readonly obstacles: readonly Finding[];
+  /** The databases and similar servers that would still be rolled back automatically. */
+  readonly guestsAtRisk: readonly GuestFacts[];
 }
 
 type Paragraph = readonly string[];
@@ -55,7 +58,10 @@ export async function suggestConfig(runtime: Runtime, existing: ConfigFileText):
     const observed = await discoverCluster({ ...runtime, config: suggested });
     const obstacles = listObstacles(observed, suggested);
     const lines = suggestAgainstObstacle(obstacles, observed, suggested);
-    if (lines === undefined) return { addition: formatAddition(paragraphs), obstacles };
+    if (lines === undefined) {
+      const guestsAtRisk = profiles.filter((profile) => risksData(profile, suggested)).map(({ guest }) => guest);
+      return { addition: formatAddition(paragraphs), obstacles, guestsAtRisk };
+    }
     paragraphs.push(lines);
   }
 }

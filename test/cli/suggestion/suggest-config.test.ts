@@ -64,6 +64,8 @@ const cases: readonly (readonly [title: string, guests: readonly GuestSpec[], co
   ['the exclusion of all guests', [ct('web')], 'guests.patch.all: false', []],
   ['a guest without a snapshot', [ct('a'), ct('b')], 'guests.patch.a: true', [group, '110: { name: a, snapshot: false, backup: false }']],
   ['a VMID without a snapshot', [ct('a'), ct('b')], 'guests.patch.110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
+  ['a later database', [ct('web'), ct('mariadb')], `guests.patch.${group}`, ['111: { name: mariadb, snapshot: keep }']],
+  ['a database among all guests', [ct('mariadb')], 'guests.patch.all: { snapshot: true }', ['110: { name: mariadb, snapshot: keep }']],
   ['a policy of one guest', [ct('a')], 'guests:\n  policy:\n    a: shutdown', [group]],
   ['a list of guests', [ct('a'), ct('b')], 'guests:\n  patch:\n    - 110: a', ['111: { name: b, snapshot: if-possible, backup: usb }']],
 ];
@@ -95,6 +97,19 @@ test('deleting the guests that the suggestion names blocks nothing', async () =>
   const { exit, out } = await program.calls(['check']);
   assert.equal(exit, 0, out);
 });
+
+test('a database that is restored under another VMID keeps its snapshot too', async () => {
+  const program = await createProgram([ct('mariadb')], `guests.patch.${group}\nguests.patch.210: { name: mariadb, snapshot: keep }`);
+  assert.deepEqual(listPatchEntries((await program.calls(['config', 'suggest'])).out), ['110: { name: mariadb, snapshot: keep }']);
+});
+
+for (const entry of ['110: mariadb', '110: { name: mariadb, snapshot: true }', 'mariadb: { snapshot: true }'])
+  test(`warns on stderr of a database that is rolled back with the entry ${entry}`, async () => {
+    const program = await createProgram([ct('mariadb')], `guests.patch.${group}\nguests.patch.${entry}`);
+    const { out, err } = await program.calls(['config', 'suggest']);
+    assert.deepEqual(listPatchEntries(out), []);
+    assert.match(err, /automatic rollback.*\n {2}ct 110 \(mariadb\)\n.*snapshot: keep/);
+  });
 
 test('prints nothing that would spoil the file', async () => {
   const { exit, out, err } = await (await createProgram([], '{ reboot: never }')).calls(['config', 'suggest']);
