@@ -11,9 +11,12 @@ const optionalMountPattern = /(^|,)(noauto|nofail|_netdev|x-systemd\.automount)(
 /** Returns the first required mount whose disk is missing. The next boot would then stop in emergency mode, without SSH. */
 export function findMountWithoutDisk({ files }: SimNode): string | undefined {
   const rows = parseSimFstab(files.get('/etc/fstab') ?? '');
-  return rows.find(
-    ({ source, options }) => source.startsWith('UUID=') && source !== `UUID=${simulatedDiskUuid}` && !optionalMountPattern.test(options),
-  )?.target;
+  return rows.find(({ source, target, options }) => {
+    if (optionalMountPattern.test(options)) return false;
+    if (source.startsWith('UUID=')) return source !== `UUID=${simulatedDiskUuid}`;
+    const device = source.replace(/^(LABEL|PARTLABEL|PARTUUID)=/, (_, tag: string) => `/dev/disk/by-${tag.toLowerCase()}/`);
+    return target !== '/' && target.startsWith('/') && device.startsWith('/dev/') && !files.has(device);
+  })?.target;
 }
 
 export function parseSimFstab(

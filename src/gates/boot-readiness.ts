@@ -6,7 +6,7 @@ import type { BootLoader, BootPartition, HostFacts } from '../model/cluster/node
 
 export interface BootReadinessInput {
   readonly node: string;
-  readonly facts: Pick<HostFacts, 'kernel' | 'dkms' | 'neededDisks' | 'diskUuids' | 'fileSystems' | 'addressesOfName'>;
+  readonly facts: Pick<HostFacts, 'kernel' | 'dkms' | 'neededDisks' | 'diskUuids' | 'neededDevices' | 'fileSystems' | 'addressesOfName'>;
   /** The kernel of the next boot, if a pending upgrade or a kernel trial makes it differ from `facts.kernel.expected`. */
   readonly nextKernel?: string | undefined;
   /** The names of the packages that will be installed before the reboot. */
@@ -23,7 +23,13 @@ type Obstacle = Omit<BootFinding, 'subject'>;
 
 /** Lists everything that may keep the node from booting. The node must not reboot if any of the findings is a blocker. */
 export function assessBootReadiness(input: BootReadinessInput): readonly BootFinding[] {
-  const obstacles = [...checkEfiPartitions(input), ...checkFstabDisks(input), ...checkOwnNameResolves(input), ...checkDkmsModules(input)];
+  const obstacles = [
+    ...checkEfiPartitions(input),
+    ...checkFstabDisks(input),
+    ...checkFstabDevices(input),
+    ...checkOwnNameResolves(input),
+    ...checkDkmsModules(input),
+  ];
   return obstacles.map((obstacle) => ({ ...obstacle, subject: input.node, severity: input.willReboot ? obstacle.severity : 'warning' }));
 }
 
@@ -83,13 +89,24 @@ function checkFstabDisks({ node, facts: { neededDisks, diskUuids, fileSystems } 
   const present = new Set(diskUuids.value.map((uuid) => uuid.toLowerCase()));
   return unmounted
     .filter(({ uuid }) => !present.has(uuid.toLowerCase()))
-    .map(({ place, uuid }) => ({
-      check: 'next-boot',
-      severity: 'blocker',
-      headline: `${node} would stop in emergency mode at its next boot`,
-      evidence: `/etc/fstab mounts ${place} from UUID ${uuid}, but no such file system exists`,
-      advice: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
-    }));
+    .map(({ place, uuid }) => createMissingDiskObstacle(node, place, `UUID ${uuid}`));
+}
+
+function checkFstabDevices({ node, facts: { neededDevices = [] } }: BootReadinessInput): readonly Obstacle[] {
+  return neededDevices.flatMap(({ place, device, isPresent }) => {
+    if (!isPresent.known) return [createUnknownObstacle(node, `whether the disk of ${place} on ${node} is present`, isPresent.why)];
+    return isPresent.value ? [] : [createMissingDiskObstacle(node, place, device)];
+  });
+}
+
+function createMissingDiskObstacle(node: string, place: string, disk: string): Obstacle {
+  return {
+    check: 'next-boot',
+    severity: 'blocker',
+    headline: `${node} would stop in emergency mode at its next boot`,
+    evidence: `/etc/fstab mounts ${place} from ${disk}, but no such file system exists`,
+    advice: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
+  };
 }
 
 function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadinessInput): readonly Obstacle[] {

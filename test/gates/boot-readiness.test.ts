@@ -253,6 +253,11 @@ const otherCases: typeof moduleCases = [
     { neededDisks: data, diskUuids: unknownValue('timeout') },
     ['unknown: cannot determine whether the disks in /etc/fstab of pve2 are present'],
   ],
+  [
+    'refuses a device that cannot be read',
+    { neededDevices: [{ place: '/data', device: '/dev/sdb1', isPresent: unknownValue('timeout') }] },
+    ['unknown: cannot determine whether the disk of /data on pve2 is present'],
+  ],
   ['accepts a name with a real address', { addressesOfName: knownValue(['127.0.1.1', '10.0.0.127']) }, []],
   [
     'refuses if the name cannot be looked up',
@@ -310,3 +315,11 @@ for (const [addresses, text] of [
       ),
     );
   });
+
+test('refuses a missing device of fstab, but not one that is present', () => {
+  const neededDevices = [
+    { place: '/data', device: '/dev/sdb1', isPresent: knownValue(false) },
+    { place: '/srv', device: '/dev/sdc1', isPresent: knownValue(true) },
+  ];
+  assert.deepEqual(summary({ neededDevices }), ['blocker: pve2 would stop in emergency mode at its next boot']);
+});

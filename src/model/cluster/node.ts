@@ -114,6 +114,8 @@ export interface HostFacts {
   /** The file systems that the node needs in order to boot. `diskUuids` lists the file systems that are present. */
   readonly neededDisks?: QueryResult<readonly { readonly place: string; readonly uuid: string }[]>;
   readonly diskUuids?: QueryResult<readonly string[]>;
+  /** The further file systems that it needs, which fstab names by a path or label instead of a UUID. */
+  readonly neededDevices?: readonly { readonly place: string; readonly device: string; readonly isPresent: QueryResult<boolean> }[];
   /** The addresses of the interfaces that are up. They are queried only if datacenter.cfg sets a migration network. */
   readonly addresses?: QueryResult<readonly string[]>;
   /** The state of each path on this node that a guest's configuration refers to. */

@@ -34,6 +34,26 @@ for (const [code, nodes] of [
     assert.notEqual(node.bootId, bootId);
   });
 
+for (const [source, device] of [
+  ['/dev/sdz1', '/dev/sdz1'],
+  ['LABEL=films', '/dev/disk/by-label/films'],
+] as const)
+  test(`check warns while the disk ${source} of fstab is missing`, async () => {
+    const program = await createProgram({ pve1: { files: { '/etc/fstab': `${source} /mnt/x ext4 defaults 0 2\n` } } }, 'guests: shutdown');
+    assert.match((await program.calls(['check'])).out, /emergency mode.*A reboot could not run .*\[next-boot\]/s);
+    program.world.node('pve1').files.set(device, '');
+    assert.match((await program.calls(['check'])).out, /A reboot could run/);
+  });
+
+for (const [espFreeMib, expected] of [
+  [109, /^Ready: nothing to do, 1 warning.*110 MiB required.*A reboot could not run .*\[boot-space\]/s],
+  [110, /^Ready: nothing to do\..*A reboot could run/s],
+] as const)
+  test(`check says whether the next kernel fits into ${espFreeMib} MiB`, async () => {
+    const program = await createProgram({ pve1: { esps: ['1A2B-3C4D'], espFreeMib } }, 'guests: shutdown');
+    assert.match((await program.calls(['check'])).out, expected);
+  });
+
 const weekly = 'reboot: never\nschedules.weekly: { schedule: sun 04:00, reboot: when-needed }';
 for (const [config, argv, verdict] of [
   ['reboot: never', 'check', undefined],

@@ -38,7 +38,7 @@ const patterns: readonly RegExp[] = [
   /\/\/(?![\w.-]*\b(?:debian\.org|proxmox\.com)\/)([^\s"'\\|,<>]+)/g,
   // Paths outside the system's own folders, and the serial numbers of devices.
   /(?<![^\s"'=:,(])\/(?!(?:etc|var|usr|proc|sys|run|dev|boot|s?bin|lib|tmp|cluster|nodes|vmlinuz|initrd|ROOT|pool\/)\b)(?:mnt\/(?:pve\/)?)?(\p{L}[^\s"'\\,:;)]*)/gu,
-  /\/by-(?:id|label)\/(?:dm-uuid-mpath-)?([^\s"'\\,]+)/g,
+  /\/by-(?:id|label|partlabel)\/(?:dm-uuid-mpath-)?([^\s"'\\,]+)/g,
 ];
 
 /** These apply only to the output of some commands. */

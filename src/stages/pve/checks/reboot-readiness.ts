@@ -10,6 +10,7 @@ import { withPendingPackages } from '../../../model/cluster/node-versions.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { hideFollowOnFindings } from './follow-on-findings.ts';
+import { checkSpaceForNextKernel } from './nodes/disk-space.ts';
 import { runPreflightChecks } from './preflight.ts';
 
 export interface RebootReadiness {
@@ -47,11 +48,14 @@ function listRebootableNodes({ nodes }: ClusterState, config: Config): readonly 
     .filter((node) => !isNodeExcluded(config, node) && configs.some((one) => !isNodeNeverRebooted(one, node)));
 }
 
-/** By the time of that reboot, the nodes have today's updates. */
+/** By the time of that reboot, the nodes have today's updates. Its usual cause is a new kernel. */
 function checkReboots(today: ClusterState, config: Config, only: readonly string[]): readonly Finding[] {
   const cluster = { ...today, nodes: today.nodes.map((node) => (only.includes(node.name) ? withPendingPackages(node) : node)) };
   const rebooting = { ...toRebootOnlyConfig(config), windows: [] };
-  return hideFollowOnFindings(runPreflightChecks(cluster, rebooting, { when: 'start', only }), cluster, rebooting);
+  const kernelSpace = cluster.nodes.flatMap(({ name, host }) =>
+    only.includes(name) && host.answered ? checkSpaceForNextKernel({ node: name, facts: host.facts }, config) : [],
+  );
+  return [...hideFollowOnFindings(runPreflightChecks(cluster, rebooting, { when: 'start', only }), cluster, rebooting), ...kernelSpace];
 }
 
 function preventsReboot(finding: Finding): boolean {

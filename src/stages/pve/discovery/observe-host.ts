@@ -96,6 +96,7 @@ import { restartingUnitsQuery } from '../clients/restarting-units.ts';
 import { bootPartitionSpaceQuery } from '../clients/boot/partition-space.ts';
 import { resolveKernelLog } from './kernel-log.ts';
 import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
+import { readFstabDisks } from './fstab-disks.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -154,7 +155,7 @@ async function observeFacts(
     links: activeInterfaceNamesQuery,
     configuredLinks: configuredInterfaceNamesQuery,
     addressesOfName: resolveHostnameQuery(target.host.name),
-    neededDisks: requiredMountsQuery,
+    requiredMounts: requiredMountsQuery,
     diskUuids: diskUuidsQuery,
     corosyncConfig: corosyncConfigQuery,
     corosyncLinks: corosyncLinksQuery,
@@ -183,6 +184,7 @@ async function observeFacts(
     kernelBuffer,
     bufferedWarnings,
     bootSpace,
+    requiredMounts,
     active,
     backupLogs,
     madeBackups,
@@ -234,6 +236,7 @@ async function observeFacts(
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors,
     ...(bootLoader.known && bootLoader.value.kind === 'managed' ? { bootSpace } : {}),
+    ...(await readFstabDisks(target, requiredMounts)),
     ...pinAge,
     changedSinceBoot: changed,
     ...(loadedDrivers.length === 0 ? {} : { loadedDrivers }),

@@ -16,6 +16,8 @@ import {
 } from '../check-context.ts';
 import { listKernelReleases } from '../../plan/reboot-reasons.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
+import type { Config } from '../../../../config/schema.ts';
+import type { Finding } from '../../../../model/run/finding.ts';
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
@@ -31,9 +33,16 @@ export const checkBootPartitionSpace: PreflightCheck = ({ hosts, config, scope }
     .flatMap((host) =>
       [
         ...listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)),
-        checkManagedPartitions(host, config.limits.boot_free_mib * mib),
+        checkManagedPartitions(host, config.limits.boot_free_mib * mib, 0),
       ].flat(),
     );
+
+/** Checks the partitions of proxmox-boot-tool as if a kernel were pending. Every run checks the other places for kernels anyway. */
+export function checkSpaceForNextKernel(host: ReachableNode, config: Config): readonly Finding[] {
+  return [checkManagedPartitions(host, config.limits.boot_free_mib * mib, 1)]
+    .flat()
+    .map((finding) => ({ ...finding, check: 'boot-space' }));
+}
 
 /** A new kernel is usually a little larger than the running one. */
 const kernelGrowthFactor = 1.1;
@@ -45,12 +54,13 @@ const kernelGrowthFactor = 1.1;
 function checkManagedPartitions(
   { node, facts: { kernel, pending, bootSpace } }: ReachableNode,
   limitBytes: number,
+  minKernelCount: number,
 ): PreflightCheckFindings {
   if (bootSpace === undefined || !pending.known || !kernel.known || kernel.value.loader?.kind !== 'managed') return [];
   const { partitions, kernelBytes = limitBytes }: BootPartitionSpace = valueOrDefault(bootSpace, { partitions: [] });
   const releases = [...new Set(listKernelReleases(pending.value))];
   return kernel.value.loader.partitions.flatMap(({ uuid, versions, gone }): PreflightCheckFindings => {
-    const count = releases.filter((release) => !versions.includes(release)).length;
+    const count = Math.max(minKernelCount, releases.filter((release) => !versions.includes(release)).length);
     if (count === 0 || gone === true) return [];
     const freeBytes = partitions.find((partition) => partition.uuid === uuid)?.freeBytes;
     if (freeBytes === undefined)

@@ -30,8 +30,9 @@ const situations: readonly (readonly [what: string, node: NodeSpec, config: stri
 for (const [what, node, config, isBlocked] of situations)
   test(`${what} ${isBlocked ? 'blocks' : 'passes'} the check`, async () => {
     const world = { nodes: { pve1: { esps: ['1A2B-3C4D'], pending: [{ name: 'tzdata', from: '1', to: '2' }], ...node } }, guests: {} };
-    const { out } = await (await SimulatedProgram.make({ world, ownNode: 'pve1', config })).calls(['check']);
-    assert.equal(/boot partition 1A2B-3C4D of pve1 has too little space/.test(out), isBlocked, out);
+    const { exit, out } = await (await SimulatedProgram.make({ world, ownNode: 'pve1', config })).calls(['check']);
+    assert.equal(exit !== 0, isBlocked, out);
+    assert.equal(/boot partition 1A2B-3C4D of pve1 has too little space/.test(out), isBlocked || node.newKernel === undefined, out);
   });
 
 test('a rehearsal meets the full partition too', async () => {
