@@ -87,3 +87,10 @@ for (const name of smallSiteNames)
   test(`replays the check of the site ${name}`, async () => {
     assert.equal((await bundleAndReplay(await openCluster(readSite(name)))).error, undefined);
   });
+
+test('replays the search for the disks of fstab without their names', async () => {
+  const sources = ['LABEL=zqfilms', 'PARTLABEL=zqpart', 'PARTUUID=0e3c7f1e-01', '/dev/zqgroup/zqvolume', '/dev/disk/by-id/usb-zqserial'];
+  const program = await openMarkedCluster([]);
+  program.world.node('pve1').files.set('/etc/fstab', sources.map((source) => `${source} /mnt/zqdisk ext4 defaults 0 2\n`).join(''));
+  await bundleAndReplay(program);
+});
