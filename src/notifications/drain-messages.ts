@@ -76,7 +76,7 @@ export function buildOrphanedDrainReleaseNotification(cluster: string, drain: Or
     kind: 'abandoned',
     severity: 'warning',
     outcome: `${drain.node} was released without verifying it`,
-    text: 'Scheduled runs are no longer suspended. Whatever the drain changed must be undone by hand.',
+    text: 'Scheduled runs patch the nodes again. Whatever the drain changed must be undone by hand.',
     facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', 'proxroll check']),
     followsUp: [{ kind, severity }],
   };

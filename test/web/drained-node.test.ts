@@ -26,7 +26,7 @@ test('shows a drained node as maintenance, with its guests and the command that 
   assert.match(text, /When your work is done, run on pve1: proxroll undrain pve2/);
   assert.match(
     text,
-    /Moved to other nodes 2 guests vm 101 \(db\) to pve[13], .* Shut down 1 guest ct 200 \(web\) Scheduled runs Suspended/,
+    /Moved to other nodes 2 guests vm 101 \(db\) to pve[13], .* Shut down 1 guest ct 200 \(web\) Node updates Suspended/,
   );
   assert.doesNotMatch(html, /(badge|node) bad|class="paused"/);
   assert.deepEqual(listActions(html), []);
@@ -40,16 +40,12 @@ test('offers to cancel a drain that is in progress, but not to pause it', async 
   assert.deepEqual(listActions(html), ['cancel']);
 });
 
-test('promises no machine a next run during the drain, and says where a moved guest is', async (context) => {
+test('promises no node a next run during the drain, and says where a moved guest is', async (context) => {
   const page = await answering(drained, { accounts: { [user]: { '/vms/101': auditor } }, isServiceActive: false });
   context.after(() => page.close());
   await writeInventory(page.store, buildSampleInventory(page.now()));
-  for (const name of [undefined, user])
-    for (const path of ['/', '/machines/guest/101']) {
-      const text = getPageText((await page.get(path, name)).body);
-      assert.match(text, /suspended until the drain ends/i);
-      assert.doesNotMatch(text, /included/i);
-    }
+  assert.match(getPageText((await page.get('/')).body), /suspended until the drain ends pve1 node .* suspended until the drain ends web /);
+  for (const name of [undefined, user]) assert.match(getPageText((await page.get('/machines/guest/101', name)).body), /included/i);
   assert.match(getPageText((await page.get('/', user)).body), /vm 101 \(db\) is away from its usual node/);
 });
 

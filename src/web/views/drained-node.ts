@@ -27,7 +27,7 @@ export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: nu
       detail: formatTruncatedList(shutDownGuests.map(({ title }) => title)),
       tone: shutDownGuests.length === 0 ? undefined : 'warn',
     },
-    { label: 'Scheduled runs', value: 'Suspended', detail: `until ${node} is back in service`, tone: 'warn' },
+    { label: 'Node updates', value: 'Suspended', detail: `until ${node} is back in service`, tone: 'warn' },
   ];
   return markup`${renderHeading({
     tone: hasProblem ? 'bad' : 'warn',
