@@ -45,11 +45,15 @@ function findUnsafeHandover(handover: NodeHandover, history: RunHistory): string
     : `${node} was reported as drained although the cluster needs its vote`;
 }
 
-/** Until an operator asks to undrain the node or to cancel the run, no run may resume, begin or start a step. */
+/** Until an operator asks to undrain the node or to cancel the run, that run does nothing, and no other run works on a node. */
 function findChangeWhileDrained({ node, journalLength, endRequestedAt }: NodeHandover, { journal }: RunHistory): string | undefined {
   const early = journal
     .slice(journalLength, endRequestedAt)
-    .find(({ event }) => ['run.began', 'run.resumed', 'step.started'].includes(event.type));
+    .find(({ run, event }) =>
+      run === journal[journalLength]?.run
+        ? ['run.began', 'run.resumed', 'step.started'].includes(event.type)
+        : event.type === 'step.started' && event.step.startsWith('pve/'),
+    );
   return early === undefined ? undefined : `${early.event.type} happened while ${node} was drained, although nobody had undrained it`;
 }
 

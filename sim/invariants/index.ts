@@ -106,7 +106,7 @@ export const invariants: readonly Invariant[] = [
   { number: 80, name: 'a backup of the run leaves no lock', findViolation: checkNoBackupLockLeft },
   { number: 81, name: 'no backup job fails or is skipped because of the run', findViolation: checkBackupJobsGoFirst },
   { number: 74, name: 'no guest is sent to a node whose versions refuse it', findViolation: checkNoMoveToOlderVersion },
-  { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe },
+  { number: 34, name: 'a drained node is safe to power off until it is undrained', findViolation: checkDrainedNodeSafe, seesAllRuns: true },
   { number: 35, name: 'no disruption begins after a request to pause or cancel', findViolation: checkRequestsObeyed },
   { number: 36, name: 'an approved plan names every guest that the run stops', findViolation: checkStoppedGuestsPlanned },
   { number: 37, name: 'no node is disrupted while a blocking alert fires', findViolation: checkBlockingAlertsRespected },

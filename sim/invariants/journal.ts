@@ -152,6 +152,8 @@ function wasStoppedByRun(
   const last = interruptions.at(-1);
   // A guest whose start was cut short by a power failure has no recorded interruption.
   if (last === undefined) return world.spec.guests?.[vmid]?.status !== 'stopped';
+  // That stop is judged with the overlapping run during which it happened.
+  if (facts.some(({ event, atMs }) => event.type === 'hidden' && atMs === last.atMs)) return false;
   const stop = facts.filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid).at(-1);
   if (stop !== undefined && findStopsByOperator({ facts, journal, world }).has(stop.index)) return false;
   const reported = journal.filter(({ atMs, event }) => atMs <= last.atMs && 'vmid' in event && event.vmid === vmid);

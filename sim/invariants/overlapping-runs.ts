@@ -25,8 +25,13 @@ function omitRuns(history: RunHistory, isOmitted: (run: string | undefined) => b
   const commands = world.log.commands.filter(
     ({ atMs }) => !processes.some((process) => process.atMs <= atMs && atMs <= (process.endedAtMs ?? Infinity)),
   );
+  const approvals = history.admission.approvals.map((approval) => ({
+    ...approval,
+    journalLength: journal.slice(0, approval.journalLength).filter(({ run }) => !isOmitted(run)).length,
+  }));
   return {
     ...history,
+    admission: { ...history.admission, approvals },
     journal: journal.filter(({ run }) => !isOmitted(run)),
     // Other entries refer to the facts by their index, so a hidden one keeps its place.
     facts: history.facts.map((fact) => (isHidden(fact.index) ? { ...fact, event: { type: 'hidden' } } : fact)),

@@ -152,6 +152,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   /** The outcome of the last process, while the scenario still has an operator action to come. */
   let waiting: ScenarioEnding | undefined;
   const earlierEndings: ScenarioEnding[] = [];
+  /** The last pause of each run. */
+  const pauses = new Map<string | undefined, ScenarioEnding>();
   let isTimerNext = false;
   let resumeAttempts = 0;
   let hasGivenUp = false;
@@ -262,7 +264,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (timer !== undefined && !isTimerNext && !hasUnfinishedRun() && !agent.disk.files.has(resumeMarkerPath))
         return { kind: 'finished' };
       const entries = timer === undefined ? journal.slice(week.journalLength) : [];
-      if (entries.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
+      const hasFinished = entries.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished');
+      if (hasFinished && findOpenPause() === undefined) return { kind: 'finished' };
       const isScheduledStart = timer !== undefined && isTimerNext;
       const settled = options.resumePolicy === undefined || isScheduledStart ? undefined : findEndingOfCancelledRun();
       if (settled !== undefined) return settled;
@@ -294,6 +297,9 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return { kind: 'failed', why };
       });
       if (ending.kind === 'blocked' && ending.isIdle !== true) process.refusedSchedule = ending.schedule ?? 'default';
+      if (ending.kind === 'paused') pauses.set(listUnfinishedRuns().at(-1), ending);
+      // The timer may have run beside a paused run, which then still waits for the operator.
+      if (timer === undefined && (ending.kind === 'finished' || ending.kind === 'abandoned')) return findOpenPause() ?? ending;
       away = ending.kind === 'leaving';
       return away ? await new Promise<never>(() => undefined) : ending;
     },
@@ -378,10 +384,15 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     if (cancellation === undefined || agent.disk.files.has(resumeMarkerPath) || hasUnfinishedRun()) return undefined;
     return { kind: journal.length > cancellation.journalLength ? 'abandoned' : 'blocked' };
   };
-  const hasUnfinishedRun = (): boolean =>
-    [...agent.disk.files].some(
-      ([path, text]) => path.endsWith('/journal.jsonl') && text.includes('\n') && !/"type":"run\.(finished|abandoned)".*\n/.test(text),
+  const listUnfinishedRuns = (): readonly string[] =>
+    [...agent.disk.files].flatMap(([path, text]) =>
+      path.endsWith('/journal.jsonl') && text.includes('\n') && !/"type":"run\.(finished|abandoned)".*\n/.test(text) ? path : [],
     );
+  const hasUnfinishedRun = (): boolean => listUnfinishedRuns().length > 0;
+  const findOpenPause = (): ScenarioEnding | undefined =>
+    listUnfinishedRuns()
+      .flatMap((run) => pauses.get(run) ?? [])
+      .at(-1);
   const scheduleNextWeek = (): void => {
     if (week.isNextScheduled) return;
     week.isNextScheduled = true;

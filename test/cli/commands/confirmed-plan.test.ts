@@ -156,8 +156,8 @@ test('a run started with --yes plans again, and journals the guest that it now s
 test('an upgraded node is finished after --accept if its reboot would shut down a further guest', async () => {
   const program = await createProgram({ due: ['pve2'] }, { drain: 'when-rebooting' });
   const record = program.onRunEvent;
-  program.onRunEvent = (event) => {
-    record(event);
+  program.onRunEvent = (event, run) => {
+    record(event, run);
     if (event.type === 'step.started' && event.step === 'pve/pve2/upgrade') void program.calls(['pause']);
   };
   await runToEnd(program, ['run'], confirmAfter());
@@ -174,8 +174,8 @@ test('packages that appear during the drain are installed after --accept', async
   const program = await createProgram({ due: ['pve2'] });
   const { apt } = program.world.node('pve2');
   const record = program.onRunEvent;
-  program.onRunEvent = (event) => {
-    record(event);
+  program.onRunEvent = (event, run) => {
+    record(event, run);
     if (event.type !== 'step.done' || event.step !== 'pve/pve2/drain' || program.events.some(({ type }) => type === 'run.paused')) return;
     publishPackages(program.world.node('pve2'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
     apt.pending.push(...apt.unseen.splice(0));
