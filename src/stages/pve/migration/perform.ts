@@ -26,7 +26,7 @@ import { getAttempts, getGuestLogName, type GuestRef } from '../guest-decisions/
 import { prefetchDrainPreconditions } from './drain-prefetch.ts';
 import { getOperationWatch } from './operation-watch.ts';
 import { discardObservation, forgetFacts, saveGuestLog, type Round } from './session.ts';
-import { announceReboot } from '../steps/announce-reboot.ts';
+import { announceReboot } from './announce-reboot.ts';
 
 /** How long a guest gets to shut down. A guest that takes longer is never killed. */
 const defaultShutdownTimeoutS = 180;

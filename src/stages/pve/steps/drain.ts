@@ -19,7 +19,7 @@ import {
   prefetchMigrationPreconditions,
 } from '../migration/precondition-cache.ts';
 import { beginRound, createSession, type Session } from '../migration/session.ts';
-import { announceReboot } from './announce-reboot.ts';
+import { announceReboot } from '../migration/announce-reboot.ts';
 import {
   assessPendingHaMaintenance,
   callOffHaMaintenance,

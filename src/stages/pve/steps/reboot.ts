@@ -43,7 +43,7 @@ import { readStorageDependencies } from '../discovery/dependencies.ts';
 import { readGuestsOnNode, readNodeBootState } from '../discovery/live-guests.ts';
 import { findPresentCeph, getHostFacts, isAutostartingGuests, listActiveGuests } from '../discovery/node-selectors.ts';
 import { chooseRebootMethod } from '../plan/reboot-method.ts';
-import { announceReboot } from './announce-reboot.ts';
+import { announceReboot } from '../migration/announce-reboot.ts';
 import { handOverCephDaemons } from './ceph-handover.ts';
 import { findStoppedOsds, forgetStoppedOsdsAfterBoot, tryStartingStoppedOsds } from './ceph-start-osds.ts';
 import { unloadKexecKernel, loadKexecKernel } from './quick-boot.ts';
