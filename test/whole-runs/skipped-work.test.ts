@@ -126,6 +126,18 @@ test('a refresh drops the advice to remove a node that has returned', async () =
   );
 });
 
+test('a refresh does not advise ending the HA maintenance of a paused run', async () => {
+  const program = await makeSite({ 110: wiki, 120: { name: 'web', on: 'pve2', ha: { state: 'started' } } }, patchWiki);
+  const service = program.world.ha.services.find('vm:120');
+  assert.ok(service !== undefined);
+  service.state = 'error';
+  await fireTimer(program);
+  service.state = 'started';
+  program.world.node('pve2').apt.failing.add(fix.name);
+  await program.calls(['run', '--yes']);
+  assert.match(await refreshProblems(program), /^pve2: .*a later run has not ended; to see that run: proxroll status$/m);
+});
+
 test('a refresh drops the error of a repository only once it answers again', async () => {
   const program = await makeSite({}, '', { pve3: { pending: [fix] } });
   const { brokenRepositories } = program.world.node('pve2').apt;

@@ -13,9 +13,16 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { findRemainingObstacle } from '../../stages/pve/checks/node-limits.ts';
 
 const endedCause = 'the timer had to skip its update or reboot, for an obstacle that has gone since';
+const unfinishedRunCause = 'the timer had to skip its update or reboot, and a later run has not ended';
 
 /** The problem stays open until the node is patched. Only its cause and advice change. */
-export function recheckNodeObstacle(record: MachineRecord, { rows }: Inventory, cluster: ClusterState, runtime: Runtime): MachineRecord {
+export function recheckNodeObstacle(
+  record: MachineRecord,
+  { rows }: Inventory,
+  cluster: ClusterState,
+  runtime: Runtime,
+  hasUnfinishedRun: boolean,
+): MachineRecord {
   const { title, unfinished } = record;
   const { redact = (text: string): string => text } = runtime;
   const recheck = (work: UnfinishedWork): UnfinishedWork => {
@@ -30,6 +37,9 @@ export function recheckNodeObstacle(record: MachineRecord, { rows }: Inventory, 
       return { ...work, cause: endedCause, advice, obstacle: { checks } };
     }
     if (redact(now.headline) === headline) return work;
+    // The checks take an unfinished run's own changes for obstacles, and would advise ending the HA maintenance of a damaged node.
+    if (hasUnfinishedRun)
+      return { ...work, cause: unfinishedRunCause, advice: parseAdviceSteps('to see that run: proxroll status'), obstacle: { checks } };
     return {
       ...work,
       cause: toSingleLine(redact(describeObstacle(now)), maxReasonLength),

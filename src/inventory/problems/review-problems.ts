@@ -4,7 +4,7 @@
  *
  * To see a repair, a refresh repeats the checks of the run that caused the damage. That run's journal is kept until then.
  */
-import { readRun } from '../../engine/journal/stored-runs.ts';
+import { listUnfinishedRuns, readRun } from '../../engine/journal/stored-runs.ts';
 import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { Runtime } from '../../engine/runtime.ts';
@@ -39,10 +39,12 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   const getKey = ({ run, title, verdict }: UnverifiedTurn): string => `${run}/${title}/${verdict}`;
   for (const record of await readMachineRecords(runtime.ports.store, cluster))
     for (const turn of listUnpassedTurns(record)) reviews.set(getKey(turn), await reviewTurn(record, turn, cluster, runtime));
+  const hasUnfinishedRun = inventory !== undefined && (await listUnfinishedRuns(runtime.ports.store)).length > 0;
   const update = (record: MachineRecord): MachineRecord => {
     // A service that was merely restarted passes too, so the next refresh must confirm a repair.
     const repaired = record.unverified?.find((turn) => turn.verdict === 'broken' && reviews.get(getKey(turn))?.verdict === 'passed');
-    const reviewed = inventory && recheckNodeObstacle(endObsoleteWork(record, inventory, cluster, runtime), inventory, cluster, runtime);
+    const reviewed =
+      inventory && recheckNodeObstacle(endObsoleteWork(record, inventory, cluster, runtime), inventory, cluster, runtime, hasUnfinishedRun);
     return {
       ...forgetDeletedSnapshots(reviewed ?? record, cluster),
       unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
