@@ -135,7 +135,9 @@ export function isRepeatedShutdownAfterBoot(command: TimedWorldCommand, { facts,
 export function checkStorageStaysAvailable(history: RunHistory): string | undefined {
   const { facts, journal, world } = history;
   const runningSinceMs = new Map(
-    world.guests.all.flatMap(({ vmid, spec, template }) => (template || spec.status === 'stopped' ? [] : [[vmid, -Infinity] as const])),
+    world.guests.all.flatMap(({ vmid, spec, template }) =>
+      template || (world.spec.guests?.[vmid] ?? spec).status === 'stopped' ? [] : [[vmid, -Infinity] as const],
+    ),
   );
   const runningOn = new Map<number, string>();
   const findStalled = (storages: readonly string[], machine: string | number, atMs: number) =>

@@ -27,7 +27,13 @@ export class Life {
     this.recipes = new Recipes(this.world);
   }
 
-  beginCondition(kind: ConditionKind, machine: string, text: string, effects: ConditionEffects = {}, repair?: () => unknown): EndEvent {
+  beginCondition(
+    kind: ConditionKind,
+    machine: string,
+    text: string,
+    effects: ConditionEffects & { readonly fromMs?: number } = {},
+    repair?: () => unknown,
+  ): EndEvent {
     const condition: Condition = { kind, machine, text, fromMs: this.world.timers.now(), untilMs: Infinity, ...effects };
     this.seen.conditions.push(condition);
     this.note(`${machine} ${text}`);

@@ -4,13 +4,15 @@ import { readApprovedPlan } from '../../src/engine/planning/approval.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 import { isApprovalOutdated } from './fix-rules.ts';
 import { getDayNumber, isFirstSunday, repeatDaily } from './local-time.ts';
-import { holdsAt, includesMachine, type Observations } from './observations.ts';
+import { holdsAt, includesMachine, type Observations, type Occurrence } from './observations.ts';
 import type { RunRecorder } from './run-recorder.ts';
 import type { SimSystemd } from './systemd.ts';
 
 const answerDelaysInDays = [0, 0, 0, 1, 1, 2, 3, 5];
 
 export class Owner {
+  /** What the owner does about a pause before answering it. */
+  readonly repairs: ((pause: Occurrence) => Promise<void>)[] = [];
   #absences = 0;
   #reasonsNotToApprove = 0;
   /** The day from which the owner means to approve a plan. */
@@ -39,10 +41,11 @@ export class Owner {
     return () => void this.#reasonsNotToApprove--;
   }
 
-  /** Only damage to a node needs a person. For any other pause, a retry or a skip would have done. A second pause is cancelled. */
+  /** Only damage to a node, or a risk to data, needs a person. For any other pause, a retry or a skip would have done. A second pause is cancelled. */
   async answerPause(): Promise<void> {
     const pause = this.recorder.findPauseForPerson();
     if (pause === undefined) return;
+    for (const repair of this.repairs) await repair(pause);
     const isNeeded = this.seen.conditions.some((condition) => condition.needsPerson === true && holdsAt(condition, pause.atMs));
     this.seen.actions.push({ atMs: pause.atMs, text: `answers the pause ${pause.text}`, isNeeded });
     if (this.#resumedRuns.has(pause.run)) this.recorder.recordCancelRequest(pause.run);

@@ -2,9 +2,11 @@
 import type { SimGuest } from '../../../sim/guests/guest.ts';
 import { GiB, type GuestSpec } from '../../../sim/world/spec.ts';
 import type { EndEvent, Life } from '../life.ts';
-import { dayMs } from '../local-time.ts';
+import { dayMs, minuteMs } from '../local-time.ts';
 import { isGuestPatched, type YearSite } from '../sites.ts';
 import { defineGuestEvent, deletedGuestNames, getSystem, listGuests, wholeSite, type EventKind } from './event-kind.ts';
+import { allNodes, type Occurrence } from '../observations.ts';
+import { needsUndeclared } from '../../../sim/invariants/storage.ts';
 
 export const ownerSnapshot = 'before-my-change';
 
@@ -20,6 +22,7 @@ const nodeObstacle = { days: [1, 21], needsReboot: true } as const;
 export const guestEvents = {
   'ignores-shutdown': defineGuestEvent(isTiedVm, nodeObstacle, (life, guest) => {
     guest.shutdownMs = 'never';
+    life.owner.repairs.push((pause) => restartStorageServer(life, guest, pause));
     const effects = { preventsUpdate: [guest.node] };
     return life.beginCondition('obstacle', guest.title, 'ignores a shutdown', effects, () => (guest.shutdownMs = undefined));
   }),
@@ -84,6 +87,22 @@ export const guestEvents = {
     },
   },
 } satisfies Record<string, EventKind>;
+
+/** Nobody can tell from outside whether a server will still stop, so its clients stay off until the owner has restarted it. */
+async function restartStorageServer(life: Life, server: SimGuest, { text, atMs }: Occurrence): Promise<void> {
+  const { guests, storages, timers } = life.world;
+  const served = storages.all.filter(({ servedBy }) => servedBy === server.vmid).map(({ id }) => id);
+  const usesServer = (guest: SimGuest): boolean =>
+    guest.disks.some(({ storage }) => served.includes(storage)) || needsUndeclared(guest, guest.node, server.vmid, life.world);
+  const clients = guests.all.filter((guest) => !guest.up && usesServer(guest)).map(({ title }) => title);
+  if (clients.length === 0 || !text.includes(server.title)) return;
+  const effects = { fromMs: atMs, needsPerson: true, preventsUpdate: [allNodes, ...clients] };
+  const end = life.beginCondition('obstacle', server.title, 'may still stop under its clients', effects);
+  guests.halt(server, 'operator');
+  life.startGuest(server);
+  await new Promise<void>((resolve) => void timers.after(5 * minuteMs, resolve));
+  end();
+}
 
 /** The policy at home allows a shutdown instead of the migration. */
 function attachDevice(life: Life, guest: SimGuest): EndEvent {
