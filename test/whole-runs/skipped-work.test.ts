@@ -196,6 +196,15 @@ test('waits a week if the VM that has ignored its shutdown must stop last', asyn
   assert.deepEqual(await fireTimer(program, 1), { ...caughtUp, stopped: [110, 101] });
 });
 
+test('the notice announces a reboot whose week of waiting is over by the start', async () => {
+  const { until, messages, program } = await installUnattended({ nodes: { pve1: {}, pve2: due, pve3: {} }, guests: { 101: desktop } });
+  program.config = 'time_zone: Europe/Berlin\nguests.policy: shutdown\nschedules: { monthly: { schedule: [sun 04:00] } }\n';
+  await until(16);
+  const notice = JSON.stringify(messages.filter(({ kind }) => kind === 'planned').at(-1));
+  assert.match(notice, /vm 101/);
+  assert.doesNotMatch(notice, /the timer skips/);
+});
+
 test('makes up for a skipped reboot in the next window, under the same approval', async () => {
   const { world, program, until, type } = await installUnattended({
     nodes: { pve1: {}, pve2: due, pve3: {} },

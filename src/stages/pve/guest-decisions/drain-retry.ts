@@ -64,9 +64,10 @@ export function listDelayedDrains(
   config: Config,
   buildPlan: () => Plan,
 ): readonly NodeLimit[] {
+  const startMs = config.plannedStartMs ?? cluster.takenAtMs;
   return cluster.nodes.flatMap(({ name }): readonly NodeLimit[] => {
     const failed = findMachineRecord(records, name)?.failedDrain;
-    if (failed === undefined || cluster.takenAtMs >= getDrainRetryMs(failed) || cluster.takenAtMs < failed.atMs - retryDelayMs) return [];
+    if (failed === undefined || startMs >= getDrainRetryMs(failed) || startMs < failed.atMs - retryDelayMs) return [];
     const stuck = listStuckGuests(name, failed, cluster, config);
     const mayStopLate = failed.guests.some(({ vmid, mayStop }) => mayStop === true && stuck.some((guest) => guest.vmid === vmid));
     if (stuck.length === 0 || !(mayStopLate || wouldInterruptOthersFirst(name, stuck, cluster, config))) return [];
