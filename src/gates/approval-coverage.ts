@@ -45,7 +45,8 @@ export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: Appro
     machines: machines.filter(({ node }) => !skipped.some(({ subject }) => subject === node)),
     skippedMachines: [...skippedMachines, ...skipped],
   };
-  const hasWork = !isEmptyPlan(limited) || plan.skipsBlockedWork === true || skippedMachines.some(({ isReserved }) => isReserved);
+  const hasWork =
+    !isEmptyPlan(limited) || plan.skipsBlockedWork === true || skippedMachines.some((skip) => skip.isReserved ?? skip.hasApprovedWork);
   return skipped.length > 0 && hasWork ? limited : plan;
 }
 

@@ -218,3 +218,16 @@ test('makes up for a skipped reboot in the next window, under the same approval'
   await until(17);
   assert.equal(world.node('pve2').runningKernel, '6.14.11-9-pve');
 });
+
+test('makes up for the skipped turn of an approved guest in a later window', async () => {
+  const { world, program, until, type } = await installUnattended({ nodes: { pve1: {}, pve2: { pending: [fix] } }, guests: { 110: wiki } });
+  program.config += 'timer: approved-plans\n';
+  await type('approve --yes --schedule monthly');
+  const { fileSystems } = world.node('ct 110 (wiki)');
+  fileSystems['/'] = { totalBytes: 2 ** 36, freeBytes: 0 };
+  await until(10);
+  assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, false]);
+  fileSystems['/'] = { totalBytes: 2 ** 36, freeBytes: 2 ** 35 };
+  await until(17);
+  assert.equal(hasFix(program, 110), true);
+});

@@ -12,6 +12,7 @@ export function leavesWorkDue(state: RunState): boolean {
   if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return true;
+  if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return true;
   if (hasEveryRefreshFailed(state)) return true;
   return listUnpatchedMachines(state).some(({ subject, preventsSuccess }) => {
     const limit = findNodeLimit(state, subject);

@@ -49,13 +49,12 @@ import { readTimeline } from '../journal/timeline.ts';
 import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
 import { getRunOutcome, wasTurnSkipped } from '../journal/outcome.ts';
 import { CancelRequestedError } from './control-requests.ts';
-import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
+import { limitPlanToApproval, warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
 import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
 import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { deleteDownloads } from './delete-downloads.ts';
 import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
-import { skipUnapprovedMachines } from '../../gates/approval-coverage.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -186,7 +185,7 @@ export async function buildFullPlan(
     ...(others.machines.length === 0 ? {} : { machines: others.machines }),
     skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
   };
-  const full = config.approvedPlan === undefined ? pending : skipUnapprovedMachines(config.approvedPlan, pending, config);
+  const full = limitPlanToApproval(pending, runtime);
   const hooks = listPlannedHooks(full, cluster, runtime);
   const [ended, jobs] = await Promise.all([findEndedWorkloads(full, cluster, runtime), findAffectedBackupJobs(full, cluster, runtime)]);
   return {

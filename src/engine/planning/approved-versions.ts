@@ -18,13 +18,14 @@ import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { isSkippedAsUpToDate, type Plan, type SkipReason } from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
-import { describeLostSecurityUpdates } from '../journal/unpatched-machines.ts';
+import { describeLostSecurityUpdates, isSkipExpected } from '../journal/unpatched-machines.ts';
 import type { RunContext } from '../run-context.ts';
 import type { Runtime } from '../runtime.ts';
 import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
 import { readApprovedPlan } from './approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { skipUnapprovedMachines } from '../../gates/approval-coverage.ts';
 
 /**
  * Returns a copy of the runtime that plans only approved versions, if this trigger needs an approval and has one.
@@ -36,6 +37,17 @@ export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger
   if (plan === undefined) return runtime;
   const versions = runtime.config.on_repository_change === 'continue' ? {} : { approvedVersions: listApprovedVersions(plan) };
   return { ...runtime, config: { ...runtime.config, ...versions, approvedPlan: plan } };
+}
+
+/** Leaves out the turns that are not approved, and marks the approved ones that an obstacle prevents. */
+export function limitPlanToApproval(plan: Plan, { config }: Runtime): Plan {
+  const { approvedPlan } = config;
+  if (approvedPlan === undefined) return plan;
+  const approved = new Set(approvedPlan.machines?.map(({ node }) => node));
+  const skippedMachines = plan.skippedMachines.map((skip) =>
+    approved.has(skip.subject) && !isSkippedAsUpToDate(skip) && !isSkipExpected(skip) ? { ...skip, hasApprovedWork: true as const } : skip,
+  );
+  return skipUnapprovedMachines(approvedPlan, { ...plan, skippedMachines }, config);
 }
 
 async function findApprovedPlan(

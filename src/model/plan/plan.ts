@@ -215,6 +215,8 @@ export interface SkipReason {
   readonly isExpected?: true;
   /** True if a paused run has reserved the machine, so that it was not inspected. */
   readonly isReserved?: true;
+  /** True if the approved plan patches the machine, but an obstacle has appeared since. Its work stays due. */
+  readonly hasApprovedWork?: true;
   /** True if the machine has work that the approved plan does not cover. */
   readonly lacksApproval?: true;
   /** True if the machine or its node is on hold, so that its work only waits. */
