@@ -35,7 +35,7 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
   if (runningMachine?.known === false) missing(`${title}: its machine version (${runningMachine.why}); the newest of its node is assumed`);
   return {
     kind: guest.kind,
-    name: guest.name,
+    name: guest.configuredName ?? guest.name,
     on: guest.node,
     status: toSpecStatus(guest, title, missing),
     onBoot: guest.config.known && guest.config.value.onBoot,
