@@ -36,7 +36,7 @@ import { captureHandover } from '../invariants/drain.ts';
 import { capturePatchStates } from '../invariants/nodes.ts';
 import { parseProblemLine, type PrintedProblem } from '../operator/advice.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
-import { ScheduleTimer } from './schedule-timer.ts';
+import { ScheduleTimer, wakeTimePath } from './schedule-timer.ts';
 import { applySchedulesToProcesses, findWrittenSchedule, flattenSchedule } from '../invariants/schedule-settings.ts';
 import { findUnfinishedRun, isRunAddressed, writeResumeMarker } from '../../src/engine/journal/stored-runs.ts';
 
@@ -269,6 +269,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       const isScheduledStart = timer !== undefined && isTimerNext;
       const settled = options.resumePolicy === undefined || isScheduledStart ? undefined : findEndingOfCancelledRun();
       if (settled !== undefined) return settled;
+      // Without `days`, no calendar is simulated, so a start stands for the retry that proxroll has asked for.
+      if (timer === undefined && !hasUnfinishedRun()) agent.disk.files.delete(wakeTimePath);
       stop = new AbortController();
       away = false;
       const process: AgentProcessStart = { atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config };

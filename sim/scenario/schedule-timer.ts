@@ -20,7 +20,7 @@ const minuteMs = 60_000;
 const queueDelayMs = 15_000;
 /** `proxroll.service` looks for this file in the state folder when it ends. */
 const markerPath = 'next-schedule';
-const wakeTimePath = 'wake-at';
+export const wakeTimePath = 'wake-at';
 
 /** The times are read as UTC. Like systemd, the timer starts nothing while the service is active or its node is off. */
 export class ScheduleTimer {

@@ -34,7 +34,7 @@ const pair = { world: 'two-nodes' };
 export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   approval: [{ scenario: { trigger: 'timer', config: { timer: 'approved-plans' } }, commands: [/proxroll approve [0-9a-f]{12}/] }],
   'config-names': { repair: 'Correct the name' },
-  schedule: { repair: 'Wait for the next start' },
+  schedule: { repair: 'Wait for the next attempt' },
   lock: { repair: 'Wait for that run to finish' },
   alerts: [{ scenario: 'alertmanager-is-down-for-the-alert-gate', setting: 'alertmanager.wait_for: []' }],
   window: [{ scenario: { config: { windows: ['wed 04:00-08:00'] } }, commands: [/--now to proxroll run/] }],

@@ -78,7 +78,7 @@ const refreshers: Readonly<Record<string, (service: SimulatedProgram) => Promise
   "the web UI's check for updates": (service) => service.wishes({ wish: 'look' }),
 };
 for (const [name, refresh] of Object.entries(refreshers))
-  test(`${name} refreshes no package lists while a run is paused`, async () => {
+  test(`${name} refreshes no package lists after a person's pause`, async () => {
     const { service } = await createPausingService();
     const isRefreshing = async (): Promise<boolean> => {
       service.commands.length = 0;
@@ -87,5 +87,7 @@ for (const [name, refresh] of Object.entries(refreshers))
     };
     assert.equal(await isRefreshing(), true);
     assert.equal(await service.runs(), Exit.paused);
+    assert.equal(await isRefreshing(), name !== 'proxroll plan');
+    await service.calls(['pause']);
     assert.equal(await isRefreshing(), false);
   });
