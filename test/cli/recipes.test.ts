@@ -64,11 +64,12 @@ test('an unknown recipe is a configuration error that lists the names', async ()
 test('a changed recipe needs a new approval', async (context) => {
   const program = await approvePlan(world, config);
   upgradeRecipe(context, 'pihole');
-  assert.equal(await runTimer(program), Exit.blocked, program.log);
-  assert.match(program.log, /ct 110 \(dns\): .*update command/);
-  assert.deepEqual(listUpdateCommands(program), []);
+  assert.equal(await runTimer(program), Exit.ok, program.log);
+  assert.match(program.log, /ct 110 \(dns\): its plan has changed since the approval: runs the update command/);
+  assert.deepEqual(listUpdateCommands(program), ['media: recipe:community-scripts', "vm 111 (apps): recipe:docker-compose '/opt/my app'"]);
   await program.calls(['approve', '--yes']);
   assert.equal(await runTimer(program), Exit.ok, program.log);
+  assert.ok(listUpdateCommands(program).includes('ct 110 (dns): recipe:pihole'));
 });
 
 test('a changed recipe that the plan does not use leaves the approval valid', async (context) => {

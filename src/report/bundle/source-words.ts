@@ -384,66 +384,67 @@ failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure 
 fetchBytes file fileSystem fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs
 fix fixes flags followsUp followsUpdates forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs gate gateway gid
 givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance
-hadEmptyPlan hadNothingToDo handedOver handover hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots
-hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph
-hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages
-heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum
-includesKernel incomplete index indirect indispensableHosts inherited injection installed installedOn installedVersion insteadOf
-interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged
-isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything
-isExecutable isExpected isFailing isFinal isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLasting isLive isLocal
-isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyRebalancing isOutOfSupport
-isOwnReboot isPinnedSelection isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall
-isRemainingWork isRequestQueued isReserved isResolved isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown
-isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown
-isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin
-keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin
-kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget
-lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs
-lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
-lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs
-lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers
-manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups
-maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory memoryBytes
-metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles
-missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable
-mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart needed neededDevices
-neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node
-nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of
-offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits
-openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes
-outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages partitions
-passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs
-pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place
-placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck
-precondition present preventsSuccess priorities probes problem problems process processors program protectedGuests provenBootId
-proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs
-ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft
-rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact
-redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections
-rejects release remainingDays remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated
-repositories request requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons
-restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback
-rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running runningKernel runningMachine
-runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security securitySinceMs
-securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks servers service
-services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid
-silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
-skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped
-stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS
-startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded
-strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system
-systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount
-timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic
-totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason
-unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown
-unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced
-unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs
-unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
-uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId
-versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
-waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
-whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
+hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates hasNodeWork
+hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held
+heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id
+ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited injection installed installedOn
+installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly isConfiguration isCorrupt isCounted
+isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded
+isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isIn isInstalledByHand isKernel isKexecOff isLasting
+isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyRebalancing
+isOutOfSupport isOwnReboot isPinnedSelection isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRegex
+isRejectedInstall isRemainingWork isRequestQueued isReserved isResolved isRestartDue isRetry isRollback isRoutine
+isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere
+isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn
+job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions
+kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent
+lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs
+lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes
+leftOut leftovers level limit lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader
+local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode
+maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS
+matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members
+membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing
+missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
+moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
+needed neededDevices neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs
+noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled notInjected notStarted notStartedAgain note
+notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
+onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out
+outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager
+packages partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause
+paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
+pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
+postponed precheck precondition present preventsSuccess priorities probes problem problems process processors program
+protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots
+quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
+rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable
+recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore
+rejectedVersions rejections rejects release remainingDays remedy remembered removals removed replaces replacesRejected
+replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName restartCauses
+restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses
+resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running
+runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script
+sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations
+serverTasks servers service services set settings settled severity sha256 share shared shares shortestBootMs shutdownFallbacks
+shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause
+skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion
+spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
+startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage
+storageServers storages stranded strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd
+supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
+thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
+toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
+uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
+unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
+unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
+unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
+updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
+usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
+voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
+watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
+withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
