@@ -97,11 +97,21 @@ export class SimSystemd {
     this.#service = { ...this.#service, isActive: false, exit: result.exit === 'killed' ? 0 : result.exit };
     this.onServiceEnd(result);
     if (result.exit === 'killed') return;
+    if (result.exit === 1 || result.exit === 2) this.#recordFailedStart(result.output);
     const wakeInMs = Number(disk.files.get('wake-at') ?? 0) * 1000 - clock.now();
     if (disk.files.delete('next-schedule')) this.#armQueueTimer(0);
     else if (wakeInMs > 0) this.#armQueueTimer(wakeInMs);
     else this.#cancelQueueTimer?.();
     if (disk.files.delete('inventory-due')) await this.run(['updates', '--after-run']);
+  }
+
+  /** Does what `share/report-failure` does, apart from the mail. */
+  #recordFailedStart(output: string): void {
+    const { clock, disk } = this.#program;
+    if (disk.files.has('unfinished')) return;
+    const [log = ''] = output.replaceAll(/^<\d>/gm, '').split(/^ *next:/m);
+    const line = `${Math.floor(clock.now() / 1000)} ${log.replaceAll(/\s+/g, ' ').slice(0, 300)}\n`;
+    disk.files.set('failed-starts', `${disk.files.get('failed-starts') ?? ''}${line}`);
   }
 
   #armQueueTimer(delayMs: number): void {
