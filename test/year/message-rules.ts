@@ -171,7 +171,7 @@ function hasComeTrue(message: ReceivedMessage, { atMs, precisionMs }: NamedTime,
   const wasAttempted = serviceActivity.some((activity) => holdsAt(activity, atMs + precisionMs, 2 * precisionMs));
   const hasStarted = starts.some(
     ({ schedule, serviceStartMs }) =>
-      schedule === (message.schedule ?? schedule) &&
+      isAboutSchedule(message, schedule) &&
       serviceStartMs >= atMs - precisionMs &&
       serviceStartMs <= atMs + (wasAttempted ? windowMs : precisionMs),
   );
@@ -182,6 +182,11 @@ function hasComeTrue(message: ReceivedMessage, { atMs, precisionMs }: NamedTime,
   const obstacles = conditions.filter((one) => one.preventsUpdate !== undefined && holdsAt(one, atMs));
   if (hasStarted || obstacles.some(({ preventsUpdate }) => preventsUpdate?.includes(allMachines) === true)) return true;
   return wasAttempted && (obstacles.length > 0 || lacksApproval(seen, atMs));
+}
+
+/** A reminder carries the schedule of the run that has sent it, and may be about another one. */
+function isAboutSchedule({ kind, schedule, text }: ReceivedMessage, name: string | undefined): boolean {
+  return name === (schedule ?? name) || (kind === 'problems' && text.includes(`schedule ${name}: `));
 }
 
 /** Reads the forms `2026-04-12 04:00`, `Sun 04:00` and `in 6 d 22 h`. A window such as `Sun 04:00-08:00` is no date. */
