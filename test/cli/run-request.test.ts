@@ -5,7 +5,8 @@ import type { ShellHooks } from '../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
-const request = 'PROXROLL_ARGS=--reboot-only\n';
+/** The journal does not have `--renew`, so a paused run needs the file. */
+const request = 'PROXROLL_ARGS=--reboot-only --renew\n';
 
 async function createService(before: NonNullable<ShellHooks['before']> = () => undefined): Promise<SimulatedProgram> {
   const world = presetWorlds['three-nodes'] ?? { nodes: {} };
