@@ -9,9 +9,9 @@ async function readDashboard(site: Awaited<ReturnType<typeof installUnattended>>
   await site.type('web summarize');
   const pages = await serveProgramPages(site.program, { 'dashboard@pve!status': { '/': auditor } });
   const headers = { authorization: `PVEAPIToken=dashboard@pve!status=${tokenSecret}` };
-  const { body } = await pages.answers({ method: 'GET', path: '/api/status', headers, body: '', from: '192.0.2.7' });
+  const response = await pages.answers({ method: 'GET', path: '/api/status', headers, body: '', from: '192.0.2.7' });
   await pages.close();
-  return body;
+  return 'body' in response ? response.body : assert.fail('the response is a stream');
 }
 
 test('a schedule whose timer is off is failing once it is stale', () => {
