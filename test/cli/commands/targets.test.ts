@@ -174,15 +174,17 @@ test('keeps showing that the timer was refused after a run with targets', async 
   assert.match((await program.calls(['status'])).out, /The start by the timer on .* was refused/);
 });
 
-test('refuses a scheduled run whose approved targets have changed', async () => {
+test('keeps a scheduled run to what was approved if its targets have changed', async () => {
   const program = await createCluster('timer: approved-plans');
   await program.calls(['approve', await planDigest(program, 'tag:web')]);
   program.startedByTimer = true;
-  program.config = program.config.replace('202: wiki', '203: shop');
-  assert.equal(await program.runs(), 3);
-  assert.match(program.log, /review the plan: proxroll plan tag:web; then/);
+  const withShop = program.config.replace('202: wiki', '203: shop');
   program.config = 'timer: approved-plans';
   assert.equal(await program.runs(), 3);
   assert.match(program.log, /this target is part of the approved plan; approve a new plan/);
   assert.equal(listPending(program).length, 6);
+  program.config = withShop;
+  assert.equal(await program.runs(), 0);
+  assert.match(program.log, /ct 203 \(shop\)[^;\n]*approv/);
+  assert.deepEqual(listPending(program), [202, 203, 204, 'pve2', 'pve3']);
 });

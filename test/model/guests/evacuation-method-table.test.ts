@@ -51,13 +51,13 @@ for (const [what, policy, facts, method] of [
     assert.equal(chooseEvacuationMethodForPolicy(policy, facts, clusterState()), method);
   });
 
-test('treats a guest as managed only if it is an HA resource and HA is known to be in use', () => {
+test('treats a guest as managed if it is an HA resource, even while the state of HA is unknown', () => {
   const resource = guest(101, { ha: { requested: 'started', crmState: 'started' } });
   const used = clusterState({ ha: knownValue(ha([service('vm:101', 'pve1')])) });
   const unknown = clusterState({ ha: unknownValue('no answer') });
   assert.deepEqual(
     [isHaManagedGuest(resource, used), isHaManagedGuest(guest(102), used), isHaManagedGuest(resource, unknown)],
-    [true, false, false],
+    [true, false, true],
   );
 });
 
