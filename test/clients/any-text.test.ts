@@ -114,6 +114,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   aptTrialQuery: () => [[]],
   nextBootInterfaceNameQuery: () => ['eno1'],
   rejectedKeysQuery: () => [{ path: '/etc/apt/keyrings/one.gpg' }],
+  isRepositoryOutage: (text) => [text],
   distroInfoQuery: () => ['debian'],
   glusterBricksQuery: () => ['gv0'],
   guestAgentSettingQuery: () => [101],
