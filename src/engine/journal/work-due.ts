@@ -26,7 +26,7 @@ export function listCompletedMachines(state: RunState): readonly string[] {
     hasTurnFailed(turn) ? !hasRefreshFailed(turn.node, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
   );
   const skips = listSkippedMachines(state).filter(
-    (skip) => skip.isReserved !== true && (isSkippedAsUpToDate(skip) || isSkipExpected(skip)),
+    (skip) => skip.isReserved !== true && !hasRefreshFailed(skip.subject, state) && (isSkippedAsUpToDate(skip) || isSkipExpected(skip)),
   );
   const limited = state.nodeLimits?.flatMap(({ nodes }) => nodes) ?? [];
   return [
