@@ -91,6 +91,8 @@ test('notices a program that the tables lack', () => {
 
 test('no command in a message is taken for prose', () => {
   const problems = [...sourceMessages, ...loggedAdvice]
+    // That is the separator of a list of commands, not a message.
+    .filter((text) => text !== ' && ')
     .filter((text) => ![...completedAtRunTime, ...withoutCommand].some((part) => text.includes(part)))
     .flatMap((text) => listMissedCommands(text).map((word) => `add "${word}" to command-syntax.ts, or else to proseWords: ${text}`));
   assert.deepEqual(problems, []);

@@ -116,6 +116,8 @@ test('status does not fail for a schedule that a hold has made stale, even after
   await site.program.calls(['hold', '--cluster']);
   await site.passNights(3);
   await site.program.calls(['unhold', '--cluster']);
+  site.program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  site.program.nextStartMs = Date.UTC(2026, 2, 6, 3);
   const { out, exit } = await site.program.calls(['status']);
   assert.match(out, /stale:/);
   assert.equal(exit, 0);

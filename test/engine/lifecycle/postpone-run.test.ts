@@ -31,7 +31,7 @@ test('after an outage of the whole window, the guests are patched the next night
   setInternet(world, 'up');
   await until(11);
   assert.deepEqual([listPauses(), listUnfixed()], [[], []]);
-  assert.match((await type('status')).output, /apt-get update failed on pve/);
+  assert.match((await type('status')).output, /Open problem of pve2: not patched.*\n.*package lists could not be refreshed/);
   await until(17);
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });

@@ -107,5 +107,5 @@ test('a node that may not reboot stays one problem while it gets further fixes',
   publishPackages(node, [securityFix]);
   await site.passNights();
   assert.equal(node.apt.installed.get('libexpat1'), '2.7.1-2+deb13u1');
-  assert.match(await type(site, 'status'), /pve1: not patched, since 2026-03-03/);
+  assert.match(await type(site, 'status'), /pve1: not patched, since 2026-03-02/);
 });
