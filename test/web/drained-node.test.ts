@@ -24,10 +24,7 @@ test('shows a drained node as maintenance, with its guests and the command that 
   const { html, text } = await readPages(context, drained, { '/': administrator });
   assert.match(text, /Maintenance prod, drained since .* pve2 is drained and safe to work on/);
   assert.match(text, /When your work is done, run on pve1: proxroll undrain pve2/);
-  assert.match(
-    text,
-    /Moved to other nodes 2 guests vm 101 \(db\) to pve[13], .* Shut down 1 guest ct 200 \(web\) Node updates Suspended/,
-  );
+  assert.match(text, /Moved to other nodes 2 guests vm 101 \(db\) to pve[13], .* Shut down 1 guest ct 200 \(web\) Node updates Suspended/);
   assert.doesNotMatch(html, /(badge|node) bad|class="paused"/);
   assert.deepEqual(listActions(html), []);
 });
