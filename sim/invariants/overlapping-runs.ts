@@ -11,10 +11,10 @@ export function separateOverlappingRuns(history: RunHistory): readonly RunHistor
 
 function omitRuns(history: RunHistory, isOmitted: (run: string | undefined) => boolean): RunHistory {
   const { journal, world } = history;
-  const spans = journal.flatMap(({ run, at, event }, index) => {
+  const spans = journal.flatMap(({ run, at, atMs, event }, index) => {
     const next = journal[index + 1];
     return isOmitted(run) && next !== undefined && next.run === run && !(event.type === 'run.paused' && next.event.type === 'run.resumed')
-      ? { from: at, to: next.at }
+      ? { from: at, to: next.at, fromMs: atMs, toMs: next.atMs }
       : [];
   });
   const isHidden = (index: number): boolean => spans.some(({ from, to }) => from <= index && index < to);
@@ -23,7 +23,10 @@ function omitRuns(history: RunHistory, isOmitted: (run: string | undefined) => b
     return first !== undefined && isOmitted(first.run);
   });
   const commands = world.log.commands.filter(
-    ({ atMs }) => !processes.some((process) => process.atMs <= atMs && atMs <= (process.endedAtMs ?? Infinity)),
+    // A command may arrive after its process was killed.
+    ({ atMs }) =>
+      !spans.some(({ fromMs, toMs }) => fromMs < atMs && atMs < toMs) &&
+      !processes.some((process) => process.atMs <= atMs && atMs <= (process.endedAtMs ?? Infinity)),
   );
   const approvals = history.admission.approvals.map((approval) => ({
     ...approval,
