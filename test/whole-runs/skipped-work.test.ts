@@ -158,13 +158,13 @@ test('an approval of the full plan covers the run that skips a reboot', async ()
 
 test('the plan, the rehearsal and the notice say what the timer skips', async () => {
   const program = await makeSite({ 101: dongle }, 'time_zone: UTC\nschedules: { weekly: { schedule: [mon 02:00] } }\n');
-  const said = /the timer skips the drain and reboot of pve2: vm 101/;
+  const skipNotice = /the timer skips the drain and reboot of pve2: vm 101/;
   for (const [command, expected] of [
     ['plan', 3],
     ['rehearse', 0],
   ] as const) {
     const { exit, out } = await program.calls([command, '--schedule', 'weekly']);
-    assert.match(out.replaceAll(/\s+/g, ' '), said);
+    assert.match(out.replaceAll(/\s+/g, ' '), skipNotice);
     assert.equal(exit, expected, out);
   }
   const facts = new Map<string, string>();
@@ -172,7 +172,7 @@ test('the plan, the rehearsal and the notice say what the timer skips', async ()
   program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   program.nextStartMs = Date.UTC(2026, 2, 2, 2);
   await program.calls(['notify', 'plan']);
-  assert.match(facts.get('left out') ?? '', said);
+  assert.match(facts.get('left out') ?? '', skipNotice);
   assert.equal(facts.get('reboots'), 'pve3');
 });
 

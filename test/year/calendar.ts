@@ -26,7 +26,7 @@ export interface CalendarEvent {
 
 const maxAttempts = 1000;
 
-/** Every kind that the site can meet happens. One that was aimed at a node night may happen again on any day. */
+/** Every kind that the site can meet happens. A kind that was aimed at a node night may happen again on any day. */
 export function drawCalendar(site: YearSite, seed: number): readonly CalendarEvent[] {
   const random = new RandomStream(`${seed}/${site.name}`, false);
   const schedules = readSiteSchedules(site.config).filter(({ isNightly }) => !isNightly);

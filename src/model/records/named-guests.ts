@@ -1,5 +1,5 @@
 /**
- * Remembers which guest each name and VMID in the configuration has meant. One that once matched is no typo, so it blocks nothing when its
+ * Remembers which guest each name and VMID in the configuration has matched. A known entry is no typo, so it blocks nothing when its
  * guest is deleted, and it keeps applying to a guest that is renamed. It is forgotten once the configuration no longer has it.
  */
 import { z } from 'zod';

@@ -57,10 +57,10 @@ async function pauseAtBrokenNode() {
 
 test('a half-upgraded node keeps only its own guest unpatched, and is reminded of weekly', async () => {
   const { until, listUnfixed, messages, type } = await pauseAtBrokenNode();
-  const told = messages.length;
+  const sentCount = messages.length;
   await until(18);
   assert.deepEqual(listUnfixed(), [111]);
-  const [reminder, ...others] = messages.slice(told).filter(({ severity }) => severity !== 'info');
+  const [reminder, ...others] = messages.slice(sentCount).filter(({ severity }) => severity !== 'info');
   assert.match(JSON.stringify(reminder), /still paused/);
   assert.deepEqual(others, []);
   assert.equal((await type('status')).exit, 4);
