@@ -109,7 +109,7 @@ install_dependencies() {
 copy_sources_to() {
   local tree=$1
   mkdir -p "$tree" &&
-    cp -r --preserve=mode,links CHANGELOG.md LICENSE README.md SECURITY.md TESTING.md debian docs esbuild.config.mjs etc package.json share sim src systemd tsconfig.json "$tree" &&
+    cp -r --preserve=mode,links CHANGELOG.md LICENSE README.md SECURITY.md TESTING.md debian docgen docs esbuild.config.mjs etc package.json share sim src systemd tsconfig.json "$tree" &&
     ln -s "$PWD/node_modules" "$tree/node_modules"
 }
 

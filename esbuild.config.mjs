@@ -124,7 +124,7 @@ await writeFile(
 for (const file of ['dist/proxroll.cjs', 'dist/proxroll.mjs']) await chmod(file, 0o755);
 
 // The JSON Schemas come from the program's zod schemas. Their generator is TypeScript, so it is bundled too, and deleted after use.
-await build(bundled('docs/schema-files.ts', 'dist/schema-files.mjs'));
+await build(bundled('docgen/schema-files.ts', 'dist/schema-files.mjs'));
 const { renderSchemaFiles } = await import('./dist/schema-files.mjs');
 await rm('dist/schema-files.mjs');
 await rm('dist/schemas', { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
-import { cephProofParts } from './ceph/parts.ts';
+import { cephProofParts } from './proofs/ceph/parts.ts';
 import type { Suite } from './suite.ts';
-import { faultProofs } from './trouble/proofs.ts';
+import { faultProofs } from './proofs/trouble/proofs.ts';
 
 type Variant = readonly [suite: Suite, ...options: readonly string[]];
 

@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
 import { recordPass, skipPassedParts } from '../test/runner/checkpoints.ts';
-import { applicationCases } from './applications/cases.ts';
-import { cephProofParts } from './ceph/parts.ts';
+import { applicationCases } from './proofs/applications/cases.ts';
+import { cephProofParts } from './proofs/ceph/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
 import { gitInstallPackages, prepareNpmCache } from './packages/git-source.ts';
@@ -17,7 +17,7 @@ import { readMachineCapacity, runProofsWithinCapacity } from './cli/scheduler.ts
 import { openHostShell } from './cli/shell.ts';
 import { isDebianSuite } from './suite.ts';
 import { LabUnavailableError, prepareTools, type LabTools } from './tools.ts';
-import { runFaultProofs, findUnknownFaultProofs } from './trouble/runner.ts';
+import { runFaultProofs, findUnknownFaultProofs } from './proofs/trouble/runner.ts';
 import type { LabRun } from './isolation/lab-run.ts';
 import type { LabRequest } from './cli/request.ts';
 
@@ -118,40 +118,40 @@ async function downloadProofDependencies(
 ): Promise<void> {
   switch (ceph === true ? 'ceph' : command) {
     case 'ceph':
-      await prepareBaseFileSystem('trixie', tools, (await import('./ceph/packages.ts')).cephPackages);
+      await prepareBaseFileSystem('trixie', tools, (await import('./proofs/ceph/packages.ts')).cephPackages);
       break;
     case 'applications':
-      await (await import('./applications/prove.ts')).downloadApplications(suite, only);
+      await (await import('./proofs/applications/prove.ts')).downloadApplications(suite, only);
       break;
     case 'run':
       if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);
       break;
     case 'compose':
-      await prepareBaseFileSystem('trixie', tools, (await import('./compose/packages.ts')).dockerPackages);
+      await prepareBaseFileSystem('trixie', tools, (await import('./proofs/compose/packages.ts')).dockerPackages);
       break;
     case 'distributions':
-      await prepareBaseFileSystem(suite, tools, (await import('./distributions/guests.ts')).distributionPackages);
+      await prepareBaseFileSystem(suite, tools, (await import('./proofs/distributions/guests.ts')).distributionPackages);
       break;
     case 'routers':
-      await prepareBaseFileSystem(suite, tools, (await import('./routers/prove.ts')).qdevicePackages);
+      await prepareBaseFileSystem(suite, tools, (await import('./proofs/routers/prove.ts')).qdevicePackages);
       break;
     case 'machines':
-      await prepareBaseFileSystem(suite, tools, (await import('./machines/standalone-hosts.ts')).fileServerPackages);
+      await prepareBaseFileSystem(suite, tools, (await import('./proofs/machines/standalone-hosts.ts')).fileServerPackages);
       break;
     case 'certificates':
-      await prepareBaseFileSystem(suite, tools, (await import('./certificates/web-server.ts')).webServerPackages);
+      await prepareBaseFileSystem(suite, tools, (await import('./proofs/certificates/web-server.ts')).webServerPackages);
       break;
     case 'exporters':
-      await (await import('./exporters/packages.ts')).downloadMonitoringPackages(suite);
+      await (await import('./proofs/exporters/packages.ts')).downloadMonitoringPackages(suite);
       break;
     case 'alertmanager':
-      await (await import('./alertmanager/programs.ts')).unpackAlertingPackages('trixie');
+      await (await import('./proofs/alertmanager/programs.ts')).unpackAlertingPackages('trixie');
       break;
     case 'guest-release':
-      await (await import('./guest-release/site.ts')).downloadGuestPackages(tools);
+      await (await import('./proofs/guest-release/site.ts')).downloadGuestPackages(tools);
       break;
     case 'release-upgrade':
-      await (await import('./maintenance/trixie-packages.ts')).downloadTrixiePackages(tools);
+      await (await import('./proofs/maintenance/trixie-packages.ts')).downloadTrixiePackages(tools);
       break;
     case 'handover':
     case 'package-upgrade':
@@ -163,13 +163,13 @@ async function downloadProofDependencies(
       break;
     case 'loaders':
     case 'quick-boot':
-      await (await import('./loaders/tools.ts')).prepareEmulatorTools(suite);
-      if (command === 'quick-boot') await (await import('./quick-boot/disk.ts')).nodeDisk(suite);
+      await (await import('./proofs/loaders/tools.ts')).prepareEmulatorTools(suite);
+      if (command === 'quick-boot') await (await import('./proofs/quick-boot/disk.ts')).nodeDisk(suite);
       break;
     case 'systems': {
       const [{ prepareEmulatedVmDisk }, { prepareFedoraLikeFileSystem }] = await Promise.all([
-        import('./patching/emulated.ts'),
-        import('./patching/fedora.ts'),
+        import('./proofs/patching/emulated.ts'),
+        import('./proofs/patching/fedora.ts'),
       ]);
       await Promise.all([prepareEmulatedVmDisk(suite, tools), prepareFedoraLikeFileSystem(suite, tools)]);
     }

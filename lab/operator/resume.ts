@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { getFirstNodeAddress, runAsOperator, captureAsOperator } from './terminal.ts';
 import { waitForServiceEnd } from './service.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
-import type { ClusterFixture } from '../trouble/fixture.ts';
 
 const pauseSchema = z.object({ code: z.string(), what: z.string(), seen: z.string(), next: z.string(), step: z.string().optional() });
 
@@ -42,11 +41,10 @@ export async function readProxrollStatus(cluster: LabCluster, node = 'pve1'): Pr
  * @param maxResumes After this many resumes, the run is left paused.
  */
 export async function resumeUntilFinished(
-  fixture: ClusterFixture,
+  { cluster }: { readonly cluster: LabCluster },
   repair: (paused: ReportedPause) => Promise<void>,
   maxResumes = 4,
 ): Promise<RunEndSummary> {
-  const { cluster } = fixture;
   const pauses: ReportedPause[] = [];
   for (let resumes = 0; ; resumes += 1) {
     const { phase } = await waitForServiceEnd(cluster);

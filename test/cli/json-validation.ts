@@ -1,7 +1,7 @@
 /** Runs the CLI for the test harnesses, and validates every `--json` output against the JSON Schema of its command. */
 import assert from 'node:assert/strict';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
-import { buildOutputSchema, jsonCommands, type JsonCommand } from '../../docs/output-schemas.ts';
+import { buildOutputSchema, jsonCommands, type JsonCommand } from '../../docgen/output-schemas.ts';
 import type { ExitCode } from '../../src/cli/exit-codes.ts';
 import type { CliEnvironment } from '../../src/cli/interfaces.ts';
 import { runCli } from '../../src/cli/program.ts';

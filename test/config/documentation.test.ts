@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { docGenerators } from '../../docs/generate.ts';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
+import { docGenerators } from '../../docgen/generate.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
 import { listConfigKeys, listAllowedConfigKeys } from '../../src/config/schema-keys.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { receiverSchema } from '../../src/config/sections/receivers.ts';
@@ -10,7 +10,7 @@ import { notificationKinds, webhookPlaceholders } from '../../src/model/notifica
 import { omitLoadedConfigSource } from './without-source.ts';
 
 for (const [path, make] of Object.entries(docGenerators))
-  test(`${path} matches the generated text (run: node --import tsx docs/generate.ts)`, async () =>
+  test(`${path} matches the generated text (run: node --import tsx docgen/generate.ts)`, async () =>
     assert.equal(readRepositoryFile(path), await make()));
 
 test('describes every key', () => {

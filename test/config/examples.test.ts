@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { configValueNotations } from '../../docs/value-notations.ts';
+import { configValueNotations } from '../../docgen/value-notations.ts';
 import { configValueExamples } from '../../src/config/parsing/schema-problems.ts';
 import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { configSchema } from '../../src/config/schema.ts';

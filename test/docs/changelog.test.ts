@@ -1,7 +1,7 @@
 /** Checks that an upgrader can read what matters in a release at a glance. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
 
 const maxSummaryLines = 5;
 /** Without this limit, a whole paragraph could pass as one line. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { buildCliCommandTree, listCliCommands, type CliCommandInfo } from '../../docs/command-tree.ts';
+import { buildCliCommandTree, listCliCommands, type CliCommandInfo } from '../../docgen/command-tree.ts';
 import { supersededCommands, translateOldCommand } from '../../src/config/old-spellings/names.ts';
 
 const commands = listCliCommands(buildCliCommandTree([...supersededCommands.keys()]));

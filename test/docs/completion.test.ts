@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { renderBashCompletion, renderZshCompletion } from '../../docs/shell-completion.ts';
+import { renderBashCompletion, renderZshCompletion } from '../../docgen/shell-completion.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { skipUnlessInstalled } from '../support/required-programs.ts';
 

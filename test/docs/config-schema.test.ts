@@ -3,9 +3,9 @@ import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { Ajv } from 'ajv';
 import { parse } from 'yaml';
-import { buildConfigSchema } from '../../docs/config-schema.ts';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
-import { configValueNotations } from '../../docs/value-notations.ts';
+import { buildConfigSchema } from '../../docgen/config-schema.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
+import { configValueNotations } from '../../docgen/value-notations.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { oldKeys } from '../../src/config/old-spellings/keys.ts';
 

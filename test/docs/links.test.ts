@@ -37,7 +37,7 @@ for (const page of pages)
       const target = path === '' ? join(root, page) : join(root, dirname(page), path);
       return existsSync(target) && (section === undefined || anchors(target).includes(section)) ? [] : [link];
     });
-    const gone = [...text.matchAll(/`((?:src|test|sim|lab|docs|bench)\/[\w./-]+)`/g)].flatMap(([, path = '']) =>
+    const gone = [...text.matchAll(/`((?:src|test|sim|lab|docs|docgen|bench)\/[\w./-]+)`/g)].flatMap(([, path = '']) =>
       existsSync(join(root, path)) ? [] : [path],
     );
     assert.deepEqual([...dead, ...gone], []);

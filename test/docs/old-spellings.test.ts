@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { listCliCommands } from '../../docs/command-tree.ts';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
-import { renderOldSpellings } from '../../docs/old-spellings.ts';
+import { listCliCommands } from '../../docgen/command-tree.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
+import { renderOldSpellings } from '../../docgen/old-spellings.ts';
 import { oldKeys, oldValues } from '../../src/config/old-spellings/keys.ts';
 import { renamedCommands, renamedMetrics, renamedStages, supersededCommands } from '../../src/config/old-spellings/names.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
 
 /** Releases 0.1.0 to 0.6.0 name these pages in their messages, man pages and example configurations, all without an anchor. */
 const releasedPages: readonly string[] = `
@@ -34,13 +34,15 @@ function listFiles(folder: string, pattern: RegExp): readonly string[] {
 }
 
 const pages = listFiles('docs', /\.md$/);
-const stubs = pages.filter((page) => /^This page has moved to \[.+\]\(.+\)\.\n$/.test(readRepositoryFile(page)));
+const redirects = [
+  ...readRepositoryFile('debian/proxroll.links').matchAll(/^\/usr\/share\/doc\/proxroll\/(\S+) \/usr\/share\/doc\/proxroll\/(\S+)$/gm),
+].map(([, target = '', oldPath = '']) => ({ target, oldPath }));
 const releasedPaths = releasedPages.map((name) => `docs/${name}.md`);
 
-test('every page that a release has named exists, and both packages install it', () => {
+test('every page that a release has named is installed, as a link if it has moved', () => {
   assert.deepEqual(
     releasedPaths.filter((path) => !pages.includes(path)),
-    [],
+    redirects.map(({ oldPath }) => oldPath),
   );
   assert.match(readRepositoryFile('debian/proxroll.install'), /^docs\/\*\.md usr\/share\/doc\/proxroll\/docs$/m);
   assert.ok((JSON.parse(readRepositoryFile('package.json')) as { files: string[] }).files.includes('docs/*.md'));
@@ -56,21 +58,20 @@ test('every anchor that a release has linked to exists', () => {
   );
 });
 
-test('only a page that a release has named is kept as a stub', () => {
-  assert.ok(stubs.includes('docs/machines.md'));
+test('the old name of a page leads to an existing page', () => {
   assert.deepEqual(
-    stubs.filter((stub) => !releasedPaths.includes(stub)),
+    redirects.filter(({ target }) => !pages.includes(target)),
     [],
   );
 });
 
-test("today's program and manual refer to real pages, not to stubs", () => {
+test("today's program and manual refer to real pages, not to old names", () => {
   const named = ['README.md', 'SECURITY.md', ...listFiles('src', /\.ts$/), ...listFiles('etc', /\.yaml$/)].flatMap(
     (file) => readRepositoryFile(file).match(/\bdocs\/[\w-]+\.md/g) ?? [],
   );
   const linked = pages.flatMap((page) => readRepositoryFile(page).match(/(?<=\]\()[\w-]+\.md/g) ?? []).map((name) => `docs/${name}`);
   assert.deepEqual(
-    [...named, ...linked].filter((page) => !pages.includes(page) || stubs.includes(page)),
+    [...named, ...linked].filter((page) => !pages.includes(page)),
     [],
   );
 });

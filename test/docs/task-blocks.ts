@@ -1,6 +1,6 @@
 /** Reads the commands and configurations of the manual's tasks. */
 import assert from 'node:assert/strict';
-import { readRepositoryFile } from '../../docs/existing-files.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
 
 export type Block =
   | { readonly kind: 'config' | 'script'; readonly text: string }

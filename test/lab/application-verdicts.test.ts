@@ -1,8 +1,8 @@
 /** Replays what real guests have answered in the lab's `applications` proof through the parsers and the verdict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { selectCases } from '../../lab/applications/cases.ts';
-import { readRecording, type Answers, type RecordedPoll } from '../../lab/applications/recording.ts';
+import { selectCases } from '../../lab/proofs/applications/cases.ts';
+import { readRecording, type Answers, type RecordedPoll } from '../../lab/proofs/applications/recording.ts';
 import type { Suite } from '../../lab/suite.ts';
 import type { HostShell } from '../../src/clients/core/command.ts';
 import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';

@@ -9,7 +9,7 @@ const commandOf = ({ proof, suite, options }: ProofRun) => [proof, suite, ...opt
 const releaseCommands = listReleaseRuns().map(commandOf);
 
 test('registers every proof that a file of the lab exports', () => {
-  const registered = `${read('cli/commands.ts')}${read('trouble/proofs.ts')}`;
+  const registered = `${read('cli/commands.ts')}${read('proofs/trouble/proofs.ts')}`;
   const exported = readdirSync(lab, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))
     .flatMap((path) => [...read(path).matchAll(/^export (?:async function|function|const) (prove[A-Z]\w*)/gm)])

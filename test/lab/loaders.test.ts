@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseBootMessage } from '../../lab/loaders/machine.ts';
+import { parseBootMessage } from '../../lab/proofs/loaders/machine.ts';
 
 test("reads the emulator's boot message only once its line is complete", () => {
   const line = 'BdsDxe: starting\r\nLAB: 6.14.11-4-pve boots';

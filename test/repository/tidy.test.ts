@@ -35,7 +35,7 @@ function withoutComments(text: string): string {
 }
 
 const sources = ['src', 'sim'].flatMap(readSources);
-const outside = ['test', 'lab', 'bench', 'docs'].flatMap(readSources);
+const outside = ['test', 'lab', 'bench', 'docgen'].flatMap(readSources);
 
 const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
@@ -292,6 +292,18 @@ test('there are no import cycles, except between the types of the run context, t
   assert.deepEqual(valueImports, []);
 });
 
+test('the lab has no import cycles, and only its command line imports proofs', () => {
+  const lab = outside.filter(({ path }) => path.startsWith('lab/'));
+  assert.deepEqual(findImportCycles(lab), []);
+  const importers = lab.filter(
+    ({ path, imports }) => !path.startsWith('lab/proofs/') && imports.some((other) => other.startsWith('lab/proofs/')),
+  );
+  assert.deepEqual(
+    importers.map(({ path }) => path),
+    ['lab/catalog.ts', 'lab/cli/commands.ts', 'lab/index.ts'],
+  );
+});
+
 test('every folder in src has a rule', () => {
   const folders = new Set(readSources('src').map((source) => source.path.split('/').slice(0, 2).join('/')));
   assert.deepEqual(
@@ -418,7 +430,7 @@ test('markup is plain ASCII, because the bundler cannot escape tagged templates 
 });
 
 test('no file or folder name contains a backslash, which some tools reject', () => {
-  const paths = ['src', 'sim', 'test', 'lab', 'bench', 'docs', 'debian'].flatMap((folder) =>
+  const paths = ['src', 'sim', 'test', 'lab', 'bench', 'docgen', 'docs', 'debian'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }),
   );
   assert.deepEqual(

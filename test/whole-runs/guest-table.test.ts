@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderGuestOutcomeTable, readCommittedGuestTable } from './guest-table.ts';
-import { labGuestKinds } from '../../lab/guests/kinds.ts';
-import { guestOutcomes } from '../../lab/guests/outcomes.ts';
+import { labGuestKinds } from '../../lab/proofs/guests/kinds.ts';
+import { guestOutcomes } from '../../lab/proofs/guests/outcomes.ts';
 
 test('guest-table.md matches the simulator (run: node --import tsx test/whole-runs/guest-table.ts)', async () => {
   assert.equal(readCommittedGuestTable(), await renderGuestOutcomeTable());

@@ -199,7 +199,7 @@ ${notes.map((note, at) => `${at + 1}. ${note}`).join('\n')}
 const pageHeader = `# What happens to which guest
 
 Each line is a guest on a node that must reboot, each column its policy. Made by \`test/whole-runs/guest-table.ts\`: every cell is a run in the simulator.
-What the lab saw of guests is in \`lab/guests/outcomes.json\`.
+What the lab saw of guests is in \`lab/proofs/guests/outcomes.json\`.
 
 | word | means |
 | --- | --- |

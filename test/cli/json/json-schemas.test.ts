@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { Command } from 'commander';
-import { buildOutputSchema, jsonCommands, type JsonSchema } from '../../../docs/output-schemas.ts';
+import { buildOutputSchema, jsonCommands, type JsonSchema } from '../../../docgen/output-schemas.ts';
 import type { CliEnvironment } from '../../../src/cli/interfaces.ts';
 import { buildCliProgram } from '../../../src/cli/program.ts';
 import { CliSession } from '../../../src/cli/session.ts';

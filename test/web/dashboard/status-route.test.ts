@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { buildDashboardStatusSchema } from '../../../docs/schema-files.ts';
+import { buildDashboardStatusSchema } from '../../../docgen/schema-files.ts';
 import { writeInventory } from '../../../src/engine/inventory/inventory-file.ts';
 import type { InventoryRow } from '../../../src/model/inventory/inventory.ts';
 import { summarizeSchedules, writeScheduleSummary, type ScheduleSummary } from '../../../src/web/dashboard/schedule-summary.ts';

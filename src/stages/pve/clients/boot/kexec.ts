@@ -117,7 +117,7 @@ export const kernelPanicRebootDelayQuery: Query<string> = textQuery(
  *
  * The original `kernel.panic` value is passed as a systemd credential, which systemd-sysctl applies after its configuration files once the
  * system is up. The kernel parameter `sysctl.kernel.panic=` would restore the value before the initramfs runs, so a driver panic in the
- * initramfs would hang the node. This was observed in `lab/quick-boot`.
+ * initramfs would hang the node. This was observed in `lab/proofs/quick-boot`.
  *
  * @param panicDelay The running kernel's `kernel.panic` value.
  */

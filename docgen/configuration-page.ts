@@ -1,0 +1,103 @@
+/** Renders `docs/configuration.md`: an entry for each top-level key, with its description from the schema and its part of `key-details.in`. */
+import assert from 'node:assert/strict';
+import { formatInlineYaml } from '../src/config/format.ts';
+import { listConfigKeys, type ConfigKeyInfo } from '../src/config/schema-keys.ts';
+import { readRepositoryFile } from './existing-files.ts';
+import { renderOldSpellings } from './old-spellings.ts';
+import { configValueNotations } from './value-notations.ts';
+
+const keysByTopic: Readonly<Record<string, readonly string[]>> = {
+  'When to patch': ['schedule', 'schedules', 'windows', 'time_zone', 'timer', 'hold_paths'],
+  'What is installed': [
+    'upgrade',
+    'upgrade_also',
+    'allow_removals',
+    'clean_up',
+    'on_repository_change',
+    'repair_dpkg',
+    'unattended_upgrades',
+  ],
+  Reboots: ['reboot', 'restart_for_fixes', 'reboot_by'],
+  Precautions: ['after_first_node', 'new_kernel', 'new_kernel_series_days', 'lead_node', 'lead_days', 'kernel_errors'],
+  'Nodes and storage': ['nodes', 'accept_quorum_loss', 'harmless_ceph_checks', 'unchecked_storage', 'ssh_user', 'ssh_port', 'ssh_keys'],
+  'Moving and patching guests': [
+    'guests',
+    'backups',
+    'drain',
+    'return_guests',
+    'vm_memory',
+    'storage_servers',
+    'deactivate_proxlb',
+    'deactivate_rebalance',
+  ],
+  'Other work': ['machines', 'certificates', 'exporters', 'hooks'],
+  'Messages and monitoring': ['receivers', 'announce_runs', 'web_address', 'metrics', 'prometheus', 'alertmanager'],
+  'Thresholds and history': ['limits', 'deadlines', 'attempts', 'keep_runs', 'keep_days'],
+};
+
+function readKeyDetails(): ReadonlyMap<string, string> {
+  const [, ...sections] = readRepositoryFile('docgen/key-details.in').split(/^### /m);
+  return new Map(sections.map((text) => [text.slice(0, text.indexOf('\n')), text.slice(text.indexOf('\n')).trim()]));
+}
+
+function linkPages(description: string): string {
+  return description.replaceAll(/`docs\/([\w-]+\.md)`/g, '[$1]($1)');
+}
+
+function renderRow({ path, description, defaultValue }: ConfigKeyInfo): string {
+  return `| \`${path.join('.')}\` | \`${formatInlineYaml(defaultValue)}\` | ${linkPages(description).replaceAll('|', '\\|')} |`;
+}
+
+function renderEntry(name: string, details: string | undefined): string {
+  const [key = assert.fail(`there is no key ${name}`), ...children] = listConfigKeys().filter(({ path }) => path[0] === name);
+  const defaults = key.group
+    ? ['| key | default | meaning |', '| --- | --- | --- |', ...children.map(renderRow)].join('\n')
+    : `Default: \`${formatInlineYaml(key.defaultValue)}\``;
+  return [`### \`${name}\``, linkPages(key.description), defaults, ...(details === undefined ? [] : [details])].join('\n\n');
+}
+
+export function renderConfigurationPage(): string {
+  const details = readKeyDetails();
+  const topics = Object.entries(keysByTopic);
+  const listed = Object.values(keysByTopic).flat();
+  for (const name of [...details.keys(), ...listConfigKeys().map(({ path }) => path[0] ?? '')])
+    assert.ok(listed.includes(name), `add ${name} to a topic in docgen/configuration-page.ts`);
+  return `# Configuration
+
+proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. Start from a [recommended configuration](recommended.md);
+[household.yaml](../etc/household.yaml) shows the further sections.
+
+\`proxroll config check\` checks the file and reports errors with line numbers; \`proxroll config show\` prints the settings in use. If the file has an error, no command starts (exit code 2).
+
+Nothing needs a restart after an edit. A schedule applies once you save the file, and the other settings when a run starts or resumes.
+
+| topic | keys |
+| --- | --- |
+${topics.map(([title, names]) => `| ${title} | ${names.map((name) => `[\`${name}\`](#${name})`).join(', ')} |`).join('\n')}
+
+${topics.flatMap(([title, names]) => [`## ${title}`, ...names.map((name) => renderEntry(name, details.get(name)))]).join('\n\n')}
+
+## Secrets
+
+| form | source |
+| --- | --- |
+| \`{ file: PATH }\` | a file with mode 0600 |
+| \`{ credential: NAME }\` | \`/etc/credstore/NAME\` (mode 0600). Add \`LoadCredential=NAME\` under \`[Service]\` with \`systemctl edit proxroll\` |
+| \`{ env: NAME }\` | a variable that you set for \`proxroll\`, \`proxroll-announce\`, \`proxroll-inventory\` and \`proxroll-updates\` with \`systemctl edit\` |
+| \`{ command: [sops, -d, FILE] }\` | what a program prints within 30 seconds |
+
+[SECURITY.md](../SECURITY.md#secrets) says where secrets are masked, and where they are not.
+
+## How values may be written
+
+| value | standard form | also accepted |
+| --- | --- | --- |
+${configValueNotations.map(({ what, plain, also }) => `| ${what} | \`${plain}\` | ${also.map((text) => `\`${text}\``).join(', ')} |`).join('\n')}
+
+Names that you choose may contain letters of any language, digits, spaces and \`( ) & + . , _ ' -\`. An ambiguous value is rejected with a suggestion: \`1.000\` could be one or a thousand.
+
+Lines that proxroll prints can be appended to the file as they are. A section such as \`guests\` may appear several times and is merged, and so are lists of names such as \`allow_removals\`.
+\`guests.policy.all: shutdown\` is short for the nested form. Two different values for the same key are an error.
+
+${renderOldSpellings()}`;
+}
