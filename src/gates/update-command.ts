@@ -1,4 +1,5 @@
 /** Decides from the way a machine's `update` command ended whether the update ran, was declined or failed. */
+import { findDamagingTurn, type MachineRecord } from '../model/records/machine-record.ts';
 
 export type UpdateCommandEnd =
   | { readonly kind: 'exited'; readonly exitCode: number; readonly output?: readonly string[] }
@@ -53,6 +54,12 @@ export function judgeUpdateCommand(end: UpdateCommandEnd, command = ''): UpdateC
   const exit = `exit code ${end.exitCode}`;
   if (refusal === undefined) return { kind: 'failed', why: exit };
   return { kind: end.output?.at(-1) === partialLine ? 'partial' : 'declined', why: `${exit}: ${refusal}` };
+}
+
+/** Returns true if the command's failure is already an open problem, and the machine has been seen to work since. */
+export function hasSurvivedFailedCommand(record: MachineRecord | undefined): boolean {
+  const hasFailed = record?.unfinished?.some(({ work, result }) => work === 'command' && result === 'failed') === true;
+  return hasFailed && findDamagingTurn(record) === undefined;
 }
 
 /** Recognises the two messages with which the community scripts refuse Debian 12. Source: `check_container_os_guard` in their build.func. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeUpdateCommand } from '../../src/gates/update-command.ts';
+import { hasSurvivedFailedCommand, judgeUpdateCommand } from '../../src/gates/update-command.ts';
 
 const judgeExit = (exitCode: number) => judgeUpdateCommand({ kind: 'exited', exitCode });
 
@@ -65,3 +65,16 @@ for (const [exitCode, line, ifLast, otherwise] of [
     assert.equal(judgeUpdateCommand({ kind: 'exited', exitCode, output: ['one', line, 'three'] }).kind, otherwise);
     assert.equal(judgeUpdateCommand({ kind: 'exited', exitCode: 1, output: [line] }).kind, 'failed');
   });
+
+test('a machine has survived its command only if that has failed and no damage is open', () => {
+  const fault = { cause: '', advice: [], sinceMs: 0, run: 'r', copies: [], title: 'pbs' };
+  const others = [
+    { ...fault, work: 'packages', result: 'failed' },
+    { ...fault, work: 'command', result: 'skipped' },
+  ] as const;
+  const record = { title: 'pbs', unfinished: [...others, { ...fault, work: 'command', result: 'failed' }] } as const;
+  assert.equal(hasSurvivedFailedCommand(record), true);
+  assert.equal(hasSurvivedFailedCommand({ ...record, unverified: [{ ...fault, verdict: 'unknown' }] }), false);
+  for (const other of [undefined, { title: 'pbs' }, { title: 'pbs', unfinished: others }])
+    assert.equal(hasSurvivedFailedCommand(other), false);
+});

@@ -63,9 +63,9 @@ test('stops a fix that fails its trial, and keeps the problem of the guest that 
   assert.doesNotMatch(JSON.stringify(site.nightly.messages), /resolved/);
 });
 
-test('says every night how to restart a guest whose failing command keeps a fix out of use', async () => {
+test('says how to restart a guest whose failing command keeps a fix out of use', async () => {
   const site = await FailingSite.create([{ ...failing, pending: [{ ...fix, name: 'libssl3t64' }] }], 'update: update-app');
-  await site.passNights(2);
+  await site.passNights(1);
   const status = await site.print('status');
   const advice = /Open problem.*a restart is due \(the security fix for libssl3t64 is not in use\).*? proxroll (.*?) run \d{8}-/.exec(
     status,

@@ -9,7 +9,7 @@ import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } fro
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { asksForDebian13, judgeUpdateCommand } from '../../../gates/update-command.ts';
+import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/update-command.ts';
 import { emptyPackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -40,6 +40,8 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../model/packages/approved-versions.ts';
 import { findMachinePlan } from '../../../engine/machines/turn-updates.ts';
 import { formatGuestReleaseCheck } from '../../../model/cluster/supported-upgrade.ts';
+import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
+import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -171,9 +173,10 @@ function usesRecipe(step: MachineStep, context: RunContext): boolean {
  * A command that has installed a rejected version has failed, whatever its exit code.
  *
  * A guest that can be rolled back goes on to its restart and verification after a failure, because only those show whether a rollback is
- * worth the loss of its package updates and data. Any other machine is left as it is, because a restart could take its application down.
+ * worth the loss of its package updates and data. Any other machine is left as it is, because a restart could take its application down. But
+ * a command may fail for months, so a machine that has survived the failure before goes on too, and gets its fixes into use.
  *
- * @throws PauseError if the command failed, and the machine cannot be rolled back.
+ * @throws PauseError if the command failed, and the turn cannot go on.
  */
 async function reportEndedJob(
   step: MachineStep,
@@ -201,7 +204,10 @@ async function reportEndedJob(
   const advice = usesRecipe(step, context)
     ? `see ${log} and fix the cause, then: proxroll ${formatCommandWithScope('run', context.state())}`
     : `see ${log}, and run the command by hand`;
-  if (verdict.kind === 'failed') return reportFailure(step, `${verdict.why}; ${output}`, advice, context);
+  if (verdict.kind === 'failed') {
+    const report = job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)) ? continueAfterFailure : reportFailure;
+    return report(step, `${verdict.why}; ${output}`, advice, context);
+  }
   const remedy =
     step.guest !== undefined && asksForDebian13(job.output)
       ? `it needs Debian 13; to prepare that upgrade: ${formatGuestReleaseCheck(step.guest.vmid)}`
@@ -210,10 +216,27 @@ async function reportEndedJob(
   return { yes: true, detail: verdict.kind };
 }
 
+/** A machine with half-installed packages may not boot. */
+async function isKnownHarmlessFailure({ node, packageManager = 'apt' }: MachineStep, context: RunContext): Promise<boolean> {
+  if (!hasSurvivedFailedCommand(await readRecordBeforeRun(node, context))) return false;
+  // If the command is what upgrades the system, nothing shows that it has not stopped halfway.
+  if (packageManager === 'other') return false;
+  return packageManager !== 'apt' || (await runQuery(getHostShell(context, node), dpkgAuditQuery)) === '';
+}
+
 async function reportFailure(step: MachineStep, evidence: string, advice: string, context: RunContext): Promise<StepProbeResult> {
   const { node } = step;
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed)
     throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
+  return continueAfterFailure(step, evidence, advice, context);
+}
+
+async function continueAfterFailure(
+  { node }: MachineStep,
+  evidence: string,
+  advice: string,
+  context: RunContext,
+): Promise<StepProbeResult> {
   await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
   return { yes: true, detail: failedUpdateDetail };
 }

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FailingSite, fix } from './site.ts';
+
+for (const [what, breaks, expected] of [
+  ['restarts a guest without a snapshot once it is known to survive its failing command', [], [0, 1, 1]],
+  ['does not restart a guest without a snapshot that its failing command has broken', ['web.service'], [0, 0, 0]],
+] as const)
+  test(what, async () => {
+    const system = { pending: [{ ...fix, name: 'libc6' }], updateCommand: { exitCode: 1, breaks } };
+    const site = await FailingSite.create([system], 'backup: usb, update: update-app');
+    let starts = 0;
+    site.program.world.log.listen(({ event }) => void (starts += Number(event.type === 'guest.runs')));
+    for (const count of expected) {
+      await site.passNights(1);
+      assert.equal(starts, count);
+    }
+    assert.match(await site.print('status'), /update command .*failed.*pct restore NEW_VMID \S+110-2026_03_02/s);
+  });
