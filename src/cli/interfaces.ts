@@ -226,7 +226,7 @@ export interface CliActions {
    */
   readLastStart(schedule?: string): Promise<LastRunStartAttempt | undefined>;
   /** Has systemd start the service again if a schedule is due, and returns the names of those that are waiting. */
-  requestNextScheduleTurn(): Promise<readonly string[]>;
+  requestNextScheduleTurn(latest?: Config): Promise<readonly string[]>;
   /**
    * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
    * nodes are passed on to the service.

@@ -54,7 +54,8 @@ async function isStartForMissedTime(session: CliSession): Promise<boolean> {
 /** A failure here must not hide the outcome of the run. The next start by the timer finds the same queue. */
 async function logWaitingSchedules(session: CliSession, actions: CliActions): Promise<void> {
   try {
-    const waiting = await actions.requestNextScheduleTurn();
+    const loaded = await session.environment.readConfig(session.globals);
+    const waiting = await actions.requestNextScheduleTurn('config' in loaded ? loaded.config : undefined);
     if (waiting.length > 0)
       session.print(addJournaldPriority({ level: 'info', text: `schedules that are waiting: ${waiting.join(', ')}` }));
   } catch (error) {

@@ -258,7 +258,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const unreported = await listUnreportedStarts(runtime);
       return readLastFailedStart(store, runtime.config, schedule, unreported.length === 0 || (await isServiceActive()) ? [] : unreported);
     },
-    requestNextScheduleTurn: () => requestNextScheduleTurn(runtime, getStopSignal()),
+    requestNextScheduleTurn: (latest) => requestNextScheduleTurn(runtime, getStopSignal(), latest),
     flushListeners: () => listener.flush(getStopSignal().aborted),
     startService: async ({ undrain, reason, refreshed, run, ...request }) => {
       const { caller: _caller, ...requestOptions } = globals;

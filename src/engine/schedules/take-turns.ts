@@ -10,6 +10,7 @@
 import { runQuery } from '../../clients/core/query.ts';
 import { timerUnitQuery } from '../../clients/linux/timer-schedule.ts';
 import { findSchedule, hasNamedSchedules } from '../../config/schedules.ts';
+import type { Config } from '../../config/schema.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, type RunSchedule } from '../../model/run/run-schedule.ts';
@@ -21,14 +22,22 @@ import type { RunExecutionResult, RunOptions } from '../lifecycle/execute-run.ts
 import { clearLastStartAttempt, readLastStartAttempt, saveMissedStart } from '../lifecycle/last-start.ts';
 import { deleteRequestOfWaitingRun } from '../lifecycle/run-request.ts';
 import type { Runtime } from '../runtime.ts';
-import { decideTimerStart, isResumeDue, mayHaveRequestedStart } from './due-starts.ts';
+import { addDueStarts, decideTimerStart, isResumeDue, mayHaveRequestedStart } from './due-starts.ts';
 import { checkStartRetryLimit } from './interrupted-start.ts';
 import { describeMissedStart, describeUnmatchedStart, findWindowEndMs, isLastScheduleRemoved, noScheduleFinding } from './missed-starts.ts';
-import { hasWakeTime, nextStartMarkerPath, readScheduleQueue, saveScheduleQueue, saveWakeTime, type ScheduleQueue } from './queue.ts';
+import {
+  hasWakeTime,
+  nextStartMarkerPath,
+  readScheduleQueue,
+  saveScheduleQueue,
+  saveWakeTime,
+  type QueuedStart,
+  type ScheduleQueue,
+} from './queue.ts';
 import { readUnfinishedRunFacts, recordResumeAttempt } from './unfinished-runs.ts';
 import { recordFailedStarts } from './failed-starts.ts';
 import { addUnservedStart, listRetries, readCompletedMachines, removeUnservedStarts, settleUnservedStarts } from './retries.ts';
-import { getLocalShell } from './timer-state.ts';
+import { getLocalShell, readTimerState } from './timer-state.ts';
 import { addStartsAndRetries, listExpiredStarts, updateQueue } from './update-queue.ts';
 
 export interface ScheduleTurn {
@@ -139,6 +148,19 @@ async function readCurrentQueue(runtime: Runtime, isServiceActive = true): Promi
   return due.length === 0 ? queue : { ...queue, startExpectedAtMs: nowMs };
 }
 
+/** Adds the starts that only the edited configuration has. A time that had passed when the timer learned of it does not count. */
+async function addNewStarts(runtime: Runtime, latest: Config, queue: ScheduleQueue): Promise<ScheduleQueue> {
+  const { store, clock } = runtime.ports;
+  const nowMs = clock.now();
+  const { checkedAtMs = nowMs } = await readScheduleQueue(store);
+  const list = (config: Config): readonly QueuedStart[] => addDueStarts({ waiting: [] }, config, checkedAtMs, nowMs).queue.waiting;
+  const known = [...queue.waiting, ...list(runtime.config)];
+  const added = list(latest).filter(({ name }) => !known.some((start) => start.name === name));
+  const timer = added.length === 0 ? undefined : await readTimerState({ ...runtime, config: latest });
+  if (timer?.isActive !== true || timer.hasOtherTimes) return queue;
+  return { ...queue, waiting: [...queue.waiting, ...added.filter(({ dueAtMs }) => dueAtMs > (timer.activeSinceMs ?? Infinity))] };
+}
+
 function removeWaitingStarts({ starting, ...queue }: ScheduleQueue, nowMs: number): ScheduleQueue {
   const names = [...queue.waiting, ...(starting === undefined ? [] : [starting])].map(({ name }) => name);
   return { ...removeUnservedStarts(queue, names), checkedAtMs: nowMs, waiting: [] };
@@ -168,9 +190,10 @@ export async function dropWaitingStarts(runtime: Runtime, isServiceActive = true
  * late as possible before the service exits.
  *
  * @param stop - If it has aborted, the service is being stopped, and is not started again at once.
+ * @param latest - The configuration as it is now, which may have been edited since this process read it.
  * @returns The names of the schedules that are waiting.
  */
-export async function requestNextScheduleTurn(runtime: Runtime, stop: AbortSignal): Promise<readonly string[]> {
+export async function requestNextScheduleTurn(runtime: Runtime, stop: AbortSignal, latest = runtime.config): Promise<readonly string[]> {
   const { config, ports } = runtime;
   const { store, clock } = ports;
   const lock = await store.lock('run');
@@ -179,7 +202,7 @@ export async function requestNextScheduleTurn(runtime: Runtime, stop: AbortSigna
     if ((await readCancelRequest(store)) !== undefined) await dropWaitingStarts(runtime);
     await deleteRequestOfWaitingRun(store);
     const runs = await readUnfinishedRunFacts(runtime);
-    const current = await settleUnservedStarts(store, config, await readCurrentQueue(runtime));
+    const current = await settleUnservedStarts(store, config, await addNewStarts(runtime, latest, await readCurrentQueue(runtime)));
     const nowMs = clock.now();
     const update = { queue: current, due: [] };
     // systemd may already have stopped the timer for a reboot, which does not mean that it was turned off.

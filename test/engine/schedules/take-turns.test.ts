@@ -310,3 +310,18 @@ for (const [what, end, isWithdrawn, isRetried] of [
     assert.deepEqual(await service.start('08:00'), isRetried ? { begins: 'default', completedMachines: [] } : 'not-due');
     assert.deepEqual([service.files.has('approved.json'), service.files.has('used-approval.json')], [isRetried, false]);
   });
+
+for (const [addedAt, waiting] of [
+  ['05:05', ['added']],
+  ['05:15', []],
+] as const)
+  test(`a schedule for 05:10 that is added at ${addedAt}, during a run, gets ${waiting.length} starts`, async () => {
+    const service = new Service(
+      named,
+      `ActiveState=active\nRandomizedDelayUSec=0\nActiveEnterTimestamp=@${at(addedAt) / 1000}\n`,
+    ).withQueue('05:00');
+    const { config } = new ScheduleSite(`${named}\n  added: { schedule: sun 05:10 }`).runtime;
+    await service.advanceTo('05:30');
+    assert.deepEqual(await service.clock.drive(requestNextScheduleTurn(service.runtime, new AbortController().signal, config)), waiting);
+    assert.equal(service.files.has('next-schedule'), waiting.length > 0);
+  });
