@@ -16,12 +16,16 @@ import { estimateMachineTurn } from '../safety/time-left.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../steps/wait.ts';
 import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
+import { readRecordBeforeRun } from '../records/record-store.ts';
+
+const staleLockWaitMs = 5 * 60_000;
 
 export interface LockedGuest {
   readonly turn: MachinePlan;
   readonly guest: GuestFacts;
   readonly lock: string;
   readonly isInBackupJob: boolean;
+  readonly isStale: boolean;
   readonly sinceMs: number;
 }
 
@@ -40,7 +44,17 @@ export async function findLockedGuest(turn: MachinePlan, stage: MachinePatchStag
   const lock = await stage.readForeignLock?.(guest, context);
   if (lock === undefined) return undefined;
   const isInBackupJob = lock === 'backup' && (await findBackupObstacle(toPendingTurn(turn, context), context))?.kind === 'running';
-  return { turn, guest, lock, isInBackupJob, sinceMs: context.runtime.ports.clock.elapsed() };
+  const isStale = lock === guest.lock && (await isLockStale(turn.node, guest, context));
+  return { turn, guest, lock, isInBackupJob: isInBackupJob && !isStale, isStale, sinceMs: context.runtime.ports.clock.elapsed() };
+}
+
+/** A script can hold a lock without a task, so a lock counts as stale only if an earlier run has had to skip the guest too. */
+async function isLockStale(title: string, { node, vmid, lock }: GuestFacts, context: RunContext): Promise<boolean> {
+  const { tasks } = context.getClusterState();
+  if (!tasks.known) return false;
+  if (tasks.value.some((task) => task.id === `${vmid}` || (lock === 'backup' && task.type === 'vzdump' && task.node === node)))
+    return false;
+  return (await readRecordBeforeRun(title, context))?.unfinished?.some(({ result }) => result === 'skipped') === true;
 }
 
 /**
@@ -54,9 +68,10 @@ export function waitForAnyUnlock(
   context: RunContext,
 ): Promise<LockedGuest | undefined> {
   const { config, ports } = context.runtime;
-  const endsMs = locked.map(
-    ({ sinceMs, isInBackupJob }) => sinceMs + (isInBackupJob ? getMaxRunningBackupWaitMs(config) : minutesToMs(config.deadlines.drain)),
-  );
+  const endsMs = locked.map(({ sinceMs, isInBackupJob, isStale }) => {
+    if (isStale) return sinceMs + staleLockWaitMs;
+    return sinceMs + (isInBackupJob ? getMaxRunningBackupWaitMs(config) : minutesToMs(config.deadlines.drain));
+  });
   // The machines of later stages need their time too.
   const remaining = (context.state().plan?.machines ?? []).filter(({ node }) => !isMachineFinishedOrSkipped(node, context));
   const timeoutMs = Math.max(0, Math.min(Math.max(...endsMs) - ports.clock.elapsed(), getSpareMs(estimateTurnsMs(remaining), context)));

@@ -62,6 +62,14 @@ test('a stale lock holds up no other guest', async () => {
   assert.match(await readStatus(site), /it stayed locked \(backup\).*pct unlock 110/);
 });
 
+test('waits only briefly for a stale lock from the second night on', async () => {
+  const site = await createSite(0.1);
+  site.program.world.guest(110).lock = 'backup';
+  await site.passNights(2);
+  assert.match(new Date(site.program.clock.now()).toISOString(), /^2026-03-03T03:0/);
+  assert.match(await readStatus(site), /it stayed locked \(backup\).*pct unlock 110/);
+});
+
 for (const [job, count] of [
   [{}, 0],
   [{ excludesPaths: true }, 2],
