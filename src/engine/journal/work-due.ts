@@ -13,7 +13,7 @@ export function leavesWorkDue(state: RunState): boolean {
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
     return true;
   if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return true;
-  if (hasEveryRefreshFailed(state)) return true;
+  if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ node }) => hasDownloadFailed(node, state))) return true;
   return listUnpatchedMachines(state).some(({ subject, preventsSuccess }) => {
     const limit = findNodeLimit(state, subject);
     return preventsSuccess && limit !== undefined && limit.isLasting !== true;
@@ -23,7 +23,7 @@ export function leavesWorkDue(state: RunState): boolean {
 /** Lists the machines that wait for the schedule's next start. That includes one whose update has failed, which a retry would disrupt again. */
 export function listCompletedMachines(state: RunState): readonly string[] {
   const turns = state.nodesDone.filter((turn) =>
-    hasTurnFailed(turn) ? !hasRefreshFailed(turn.node, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
+    hasTurnFailed(turn) ? !hasFetchFailed(turn.node, state) : !wasTurnSkipped(turn, state) && turn.hasOutdatedCeph !== true,
   );
   const skips = listSkippedMachines(state).filter(
     (skip) => skip.isReserved !== true && !hasRefreshFailed(skip.subject, state) && (isSkippedAsUpToDate(skip) || isSkipExpected(skip)),
@@ -47,6 +47,19 @@ export function listDueMachines(state: RunState): readonly string[] {
 
 export function hasRefreshFailed(machine: string, state: RunState): boolean {
   return listRefreshSteps(state).some(({ id, node }) => node === machine && state.steps.get(id)?.status !== 'done');
+}
+
+/** The download of a guest or other machine comes before its first change, so a retry disrupts nothing twice. */
+export function hasDownloadFailed(machine: string, { droppedSteps, nodesDone }: RunState): boolean {
+  return (
+    droppedSteps.some(({ step }) => step.node === machine && (step.kind === 'guests:fetch' || step.kind === 'machines:fetch')) &&
+    nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn) && turn.packages === 0)
+  );
+}
+
+/** Returns true if the machine has not got its package lists or its packages. */
+export function hasFetchFailed(machine: string, state: RunState): boolean {
+  return hasRefreshFailed(machine, state) || hasDownloadFailed(machine, state);
 }
 
 function listRefreshSteps({ waves }: RunState): RunState['waves'][number]['steps'] {

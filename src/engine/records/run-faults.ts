@@ -17,7 +17,7 @@ import { findScheduleOfRun } from '../schedules/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
-import { hasRefreshFailed } from '../journal/work-due.ts';
+import { hasDownloadFailed, hasRefreshFailed } from '../journal/work-due.ts';
 import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
@@ -120,7 +120,8 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
   const { fault, advised } = describeTurn(listFailureNotes(title, state), undefined, record, state);
   const work = failedSteps.some((step) => isStepOfKind(step, 'update-app')) ? 'command' : 'packages';
   const copies = result === 'failed' || result === 'damaged' ? fault.copies : [];
-  if (result === 'failed-unchanged' && record.outage !== undefined && failedSteps.some((step) => isStepOfKind(step, 'refresh')))
+  const isCutOff = record.outage !== undefined && failedSteps.some((step) => isStepOfKind(step, 'refresh'));
+  if (result === 'failed-unchanged' && (isCutOff || hasDownloadFailed(title, state)))
     return { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'skipped' }) };
   const failed = { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'failed' }) };
   const isSystem = record.guest !== undefined || steps.some(({ step }) => !step.kind.includes(':') || step.kind.startsWith('machines:'));

@@ -35,6 +35,7 @@ import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } f
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/journal/machine-changes.ts';
+import { hasFetchFailed } from '../../engine/journal/work-due.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -246,8 +247,15 @@ function listFailedMachines(state: RunState): readonly string[] {
 
 /** Returns a phrase such as `ct 111 (shop) failed`, unless no machine has failed. */
 function describeFailedMachines(state: RunState): readonly string[] {
-  const failed = listFailedMachines(state);
-  return failed.length === 0 ? [] : [`${failed.length > 3 ? pluralize(failed.length, 'machine') : formatList(failed)} failed`];
+  const all = listFailedMachines(state);
+  const cutOff = all.filter((machine) => hasFetchFailed(machine, state));
+  // Several of these point to an outage, which is no fault of the machines.
+  const isOutage = cutOff.length > 1;
+  const failed = isOutage ? all.filter((machine) => !cutOff.includes(machine)) : all;
+  return [
+    ...(failed.length === 0 ? [] : [`${failed.length > 3 ? pluralize(failed.length, 'machine') : formatList(failed)} failed`]),
+    ...(isOutage ? [`${cutOff.length} machines could not fetch their updates`] : []),
+  ];
 }
 
 /** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */

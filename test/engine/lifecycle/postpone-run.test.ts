@@ -66,6 +66,24 @@ test('a schedule without nodes is also tried again in its next window after an o
   assert.deepEqual(listUnfixed(), []);
 });
 
+test('an outage that begins after the refresh is a warning, and leaves the guests due', async () => {
+  const schedule = '  guests: { schedule: sun 09:00, windows: daily 09:00-11:00, stages: guests }';
+  const guests = { 110: container('wiki', 'pve1'), 111: container('git', 'pve1') };
+  const { world, program, messages, until, publishFix, listUnfixed } = await installUnattended({ nodes: { pve1: {} }, guests }, schedule);
+  await until(10, '08:30');
+  publishFix();
+  program.onRunEvent = (event) => void (event.type === 'plan.made' && setInternet(world, 'down'));
+  await until(11, '08:30');
+  program.onRunEvent = () => undefined;
+  setInternet(world, 'up');
+  await until(11);
+  assert.deepEqual(listUnfixed(), []);
+  assert.deepEqual(
+    messages.flatMap(({ severity, outcome }) => (severity === 'info' ? [] : `${severity}: ${outcome.split('; ').at(-1)}`)),
+    ['warning: 2 machines could not fetch their updates'],
+  );
+});
+
 test('an approved plan also waits for an outage to end', async () => {
   const { world, until, type } = await installUnattended({}, 'timer: approved-plans');
   assert.equal((await type('approve --yes --schedule monthly')).exit, 0);
