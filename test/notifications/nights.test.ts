@@ -127,3 +127,51 @@ schedules:
     ],
   );
 });
+
+test('a reminder does not quote the repository error of a guest that can no longer be refreshed', async () => {
+  const { program, mails, refresh } = await createSite(
+    { guests: { 110: buildContainer('wiki') } },
+    `${nightly}\nguests.patch: { wiki: true }`,
+  );
+  const { apt, repositories } = program.world.guest(110).inside ?? assert.fail();
+  apt.brokenRepositories.set(repositories[0]?.uri ?? '', 'The following signatures were invalid: EXPKEYSIG 0123456789ABCDEF');
+  await refresh(2);
+  assert.match(mails[0]?.text ?? '', /EXPKEYSIG/);
+  program.world.guest(110).status = 'stopped';
+  await refresh(9);
+  assert.match(mails[1]?.text.replaceAll(/\s+/g, ' ') ?? '', /broken repository.*could not be checked again/);
+  assert.doesNotMatch(mails[1]?.text ?? '', /EXPKEYSIG/);
+});
+
+test('the reminders of a start without approval end once a plan is approved', async () => {
+  const { program, passNight, refresh, listSubjects } = await createSite(
+    { guests: { 110: buildContainer('wiki', { pending: [securityFix] }) } },
+    'guests.patch: { wiki: true }\nschedules: { monthly: { schedule: first monday 03:00, timer: approved-plans } }',
+  );
+  await passNight(2);
+  await refresh(9);
+  await program.calls(['approve', '--yes', '--schedule', 'monthly']);
+  await refresh(16);
+  assert.deepEqual(listSubjects().slice(1), ['still open: schedule monthly, not started: no plan is approved']);
+});
+
+test('a guest that misses its backup storage while a node is known to be off waits for the reminder', async () => {
+  const { program, passNight, refresh, publish, listSubjects } = await createSite(
+    {
+      nodes: { pve1: {}, pve2: {}, pve3: {} },
+      storages: {
+        zfs: { type: 'zfspool', content: 'images,rootdir' },
+        nas: { type: 'nfs', shared: true, content: 'backup', servedBy: 111 },
+      },
+      guests: { 110: buildContainer('wiki'), 111: buildContainer('nas', {}, { on: 'pve3' }) },
+    },
+    `${nightly}\nguests.patch: { type:ct: true, wiki: { backup: nas } }`,
+  );
+  program.world.boot.cutPower(program.world.node('pve3'), 'power', false);
+  await passNight(2);
+  publish('libc6');
+  await passNight(3);
+  assert.deepEqual(listSubjects().slice(1), []);
+  await refresh(9);
+  assert.match(listSubjects()[1] ?? '', /^still open: 2 problems of ct 111.* and ct 110 \(wiki\)$/);
+});

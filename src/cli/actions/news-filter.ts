@@ -99,7 +99,7 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const isShown = ({ run, source }: Alert): boolean => source === 'result' || (run === state.run && message.severity !== 'info');
       const others = { ...changes, begun: changes.begun.filter((alert) => !isShown(alert)) };
       if (delivery === 'sent') return describe(message, others);
-      const shown = changes.begun.filter(isShown);
+      const shown = changes.begun.filter((alert) => isShown(alert) && !followsKnownProblem(alert, state));
       const hasNewError = hasBrokenMachine(state) || shown.some((alert) => isOfMachine(alert) && alert.alarm.severity === 'error');
       const isPlain = delivery === 'if-news' && !hasNewError && shown.length === 0;
       if (isPlain && !isStartReported && !hasChangedMachine(state) && changes.ended.every(isOfMachine)) return describe(message, others);
@@ -151,6 +151,12 @@ function listEmptyPlanKeys(plan: Plan, findings: readonly Finding[]): readonly s
     ...listMachinesLackingApproval(plan).map((subject) => `not-approved/${subject}`),
     ...listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => withheld.map(({ cause }) => `${cause}/${subject}`)),
   ];
+}
+
+/** Such a skip shows only on the first night with an update. The weekly reminder lists it beside its likely cause. */
+function followsKnownProblem({ subject, alarm }: Alert, { plan, trigger }: RunState): boolean {
+  const skip = plan?.skippedMachines.find((other) => other.subject === subject);
+  return trigger === 'timer' && alarm.severity !== 'error' && skip?.followsOfflineNode === true;
 }
 
 function isOfMachine({ source }: Alert): boolean {

@@ -15,6 +15,7 @@ import { formatDateTime, formatWeekdayDateTime } from '../../report/terminal/tim
 import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from './plan-cluster.ts';
 import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
+import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -42,7 +43,7 @@ async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | u
 }
 
 /** A schedule whose blocker is gone, or shows only at a real start, has still not done its work. */
-async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert> {
+async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert | undefined> {
   const { schedule = defaultScheduleName } = alert;
   const blocker = (await listBlockers(runtime, schedule)).find((finding) => keys.includes(getFindingKey(finding)));
   const next = await readNextAttempt(runtime, schedule);
@@ -51,6 +52,7 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
     const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
     return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: parseAdviceSteps(blocker.advice) };
   }
+  if (await wasApprovedTooLate(runtime, schedule)) return undefined;
   return {
     ...alert,
     label: 'has not made up for a missed start',
@@ -58,6 +60,13 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
     steps: [{ text: 'to run it now', command: `proxroll run${formatScheduleOption(schedule)}` }],
     alarm: { ...alert.alarm, severity: 'warning' },
   };
+}
+
+/** A start without approval is not made up for. Whoever has approved the next one was given its date, and has nothing left to do. */
+async function wasApprovedTooLate({ ports: { store } }: Runtime, schedule: string): Promise<boolean> {
+  const start = await readLastStartAttempt(store, schedule);
+  if (start?.findings.some(({ check }) => check === 'approval') !== true) return false;
+  return ((await readApproval(store, schedule))?.atMs ?? 0) > start.atMs;
 }
 
 async function listBlockers(base: Runtime, schedule: string): Promise<readonly Finding[]> {

@@ -27,6 +27,7 @@ import { minRecheckAgeMs } from './late-failures.ts';
 import { forgetDeletedSnapshots } from '../../engine/records/match-cluster.ts';
 import { reviewIgnoredShutdown } from '../../model/records/ignored-shutdown.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
+import { markUncheckedRepositories } from './unchecked-repositories.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -43,8 +44,9 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   const update = (record: MachineRecord): MachineRecord => {
     // A service that was merely restarted passes too, so the next refresh must confirm a repair.
     const repaired = record.unverified?.find((turn) => turn.verdict === 'broken' && reviews.get(getKey(turn))?.verdict === 'passed');
+    const marked = inventory === undefined ? record : markUncheckedRepositories(record, inventory, cluster.takenAtMs);
     const reviewed =
-      inventory && recheckNodeObstacle(endObsoleteWork(record, inventory, cluster, runtime), inventory, cluster, runtime, hasUnfinishedRun);
+      inventory && recheckNodeObstacle(endObsoleteWork(marked, inventory, cluster, runtime), inventory, cluster, runtime, hasUnfinishedRun);
     return {
       ...forgetDeletedSnapshots(reviewed ?? record, cluster),
       unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),

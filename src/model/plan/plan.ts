@@ -217,6 +217,8 @@ export interface SkipReason {
   readonly isReserved?: true;
   /** True if the approved plan patches the machine, but an obstacle has appeared since. Its work stays due. */
   readonly hasApprovedWork?: true;
+  /** True if its backup storage is offline while a node is, and that node or one of its guests already has an open problem. */
+  readonly followsOfflineNode?: true;
   /** True if the machine has work that the approved plan does not cover. */
   readonly lacksApproval?: true;
   /** True if the machine or its node is on hold, so that its work only waits. */

@@ -17,11 +17,12 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { InspectedSystem } from '../../../model/plan/planning-record.ts';
 import type { PlannedBackup } from '../../../model/plan/step.ts';
-import type { QueryResult } from '../../../model/query-result.ts';
+import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
 import type { MachineToPatch } from '../machine.ts';
+import { readMachineRecords } from '../../../engine/records/record-store.ts';
 
 /** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
 export async function planBackup(
@@ -37,7 +38,10 @@ export async function planBackup(
   if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
   const row = cluster.storages.value.find((candidate) => candidate.node === node && candidate.storage === storage);
   const unusable = findUnusableBackupStorage(storage, node, row);
-  if (unusable !== undefined) return unusable;
+  if (unusable !== undefined)
+    return row?.available === false && (await hasReportedOfflineNode(cluster, ports))
+      ? { ...unusable, followsOfflineNode: true }
+      : unusable;
   // The backup freezes the file system that it writes to, and could not be read once the guest is broken.
   if (listStoragesServedByMachine(identity, cluster).includes(storage))
     return { why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in the setting backup' };
@@ -52,6 +56,17 @@ export async function planBackup(
   // The step can make room by deleting proxroll's own backup.
   const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
   return findBackupSpaceShortage(row, existing.value, reserveBytes) ?? findProtectionShortage(row, guest.kind, foreign) ?? backup;
+}
+
+async function hasReportedOfflineNode({ nodes, guests }: ClusterState, { store }: Runtime['ports']): Promise<boolean> {
+  const offline = nodes.flatMap(({ name, online }) => (online ? [] : name));
+  const vmids = valueOrDefault(guests, []).flatMap(({ node, vmid }) => (offline.includes(node) ? vmid : []));
+  return (await readMachineRecords(store)).some(
+    ({ title, guest, isGone, unfinished = [] }) =>
+      isGone !== true &&
+      (guest === undefined ? offline.includes(title) : vmids.includes(guest.vmid)) &&
+      unfinished.some(({ result }) => result === 'skipped'),
+  );
 }
 
 /** A rehearsal needs these to know whether a new backup is made, and whether it fits. */
