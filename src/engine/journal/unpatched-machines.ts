@@ -76,3 +76,35 @@ export function hadNothingToDo(state: RunState): boolean {
 export function isSuccessOfSchedule(state: RunState): boolean {
   return isScheduleSuccess({ outcome: getRunOutcome(state), unpatched: listUnpatchedMachines(state) });
 }
+
+export function hasRefreshFailed(machine: string, state: RunState): boolean {
+  return listRefreshSteps(state).some(({ id, node }) => node === machine && state.steps.get(id)?.status !== 'done');
+}
+
+/** The download of a guest or other machine comes before its first change, so a retry disrupts nothing twice. */
+export function hasDownloadFailed(machine: string, { droppedSteps, nodesDone }: RunState): boolean {
+  return (
+    droppedSteps.some(({ step }) => step.node === machine && (step.kind === 'guests:fetch' || step.kind === 'machines:fetch')) &&
+    nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn) && turn.packages === 0)
+  );
+}
+
+/** Returns true if the machine has not got its package lists or its packages. */
+export function hasFetchFailed(machine: string, state: RunState): boolean {
+  return hasRefreshFailed(machine, state) || hasDownloadFailed(machine, state);
+}
+
+function listRefreshSteps({ waves }: RunState): RunState['waves'][number]['steps'] {
+  return waves.flatMap((group) => (group.wave === 'refresh' || group.wave === 'refresh-machines' ? group.steps : []));
+}
+
+/** That points to an outage, whereas a single machine that is cut off usually needs a repair. */
+export function hasEveryRefreshFailed(state: RunState): boolean {
+  const { steps, nodesDone } = state;
+  const refreshes = listRefreshSteps(state);
+  return (
+    refreshes.length > 0 &&
+    refreshes.every(({ id }) => steps.get(id)?.status !== 'done') &&
+    nodesDone.every((turn) => refreshes.some(({ node }) => node === turn.node))
+  );
+}

@@ -1,6 +1,13 @@
 /** Decides whether the timer tries a schedule again before its next start, and for which machines. */
 import type { RunState } from './run-state.ts';
-import { isSkipExpected, listUnpatchedMachines } from './unpatched-machines.ts';
+import {
+  hasDownloadFailed,
+  hasEveryRefreshFailed,
+  hasFetchFailed,
+  hasRefreshFailed,
+  isSkipExpected,
+  listUnpatchedMachines,
+} from './unpatched-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
@@ -43,38 +50,6 @@ export function listDueMachines(state: RunState): readonly string[] {
   const turns = state.plan === undefined ? [] : [...nodePlans, ...machines, ...state.nodesDone];
   const completed = new Set(listCompletedMachines(state));
   return [...turns.map(({ node }) => node), ...skippedMachines.map(({ subject }) => subject)].filter((title) => !completed.has(title));
-}
-
-export function hasRefreshFailed(machine: string, state: RunState): boolean {
-  return listRefreshSteps(state).some(({ id, node }) => node === machine && state.steps.get(id)?.status !== 'done');
-}
-
-/** The download of a guest or other machine comes before its first change, so a retry disrupts nothing twice. */
-export function hasDownloadFailed(machine: string, { droppedSteps, nodesDone }: RunState): boolean {
-  return (
-    droppedSteps.some(({ step }) => step.node === machine && (step.kind === 'guests:fetch' || step.kind === 'machines:fetch')) &&
-    nodesDone.some((turn) => turn.node === machine && hasTurnFailed(turn) && turn.packages === 0)
-  );
-}
-
-/** Returns true if the machine has not got its package lists or its packages. */
-export function hasFetchFailed(machine: string, state: RunState): boolean {
-  return hasRefreshFailed(machine, state) || hasDownloadFailed(machine, state);
-}
-
-function listRefreshSteps({ waves }: RunState): RunState['waves'][number]['steps'] {
-  return waves.flatMap((group) => (group.wave === 'refresh' || group.wave === 'refresh-machines' ? group.steps : []));
-}
-
-/** That points to an outage, whereas a single machine that is cut off usually needs a repair. */
-function hasEveryRefreshFailed(state: RunState): boolean {
-  const { steps, nodesDone } = state;
-  const refreshes = listRefreshSteps(state);
-  return (
-    refreshes.length > 0 &&
-    refreshes.every(({ id }) => steps.get(id)?.status !== 'done') &&
-    nodesDone.every((turn) => refreshes.some(({ node }) => node === turn.node))
-  );
 }
 
 /** Only the checks show an obstacle before the drain. A retry for any other might restart the same guests in every window. */

@@ -9,7 +9,7 @@ import { findNodeLimit } from '../../model/run/node-limit.ts';
 import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
-import { listUnpatchedMachines } from '../journal/unpatched-machines.ts';
+import { hasDownloadFailed, hasRefreshFailed, listUnpatchedMachines } from '../journal/unpatched-machines.ts';
 import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
 import { findMachinePlan } from '../machines/turn-updates.ts';
@@ -17,7 +17,6 @@ import { findScheduleOfRun } from '../schedules/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
-import { hasDownloadFailed, hasRefreshFailed } from '../journal/work-due.ts';
 import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {

@@ -382,9 +382,9 @@ enrolled entries equalPriorities error errorMs errors event everyS evidence exac
 exhausted exitCode expected expectedKernel expectedVotes expires exporter exposureMs externalFailure facts failback failed
 failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults
 fetchBytes file fileSystem fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs
-fix fixes flags followsUp followsUpdates forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs gate gateway gid
-givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance
-hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
+fix fixes flags followsOfflineNode followsUp followsUpdates forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs
+gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations
+haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
 hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMoreCves hasNewerUpdates hasNodeWork
 hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held
 heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id
