@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, getPackageSpec, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { type Step, buildNodeStepId } from '../../../model/plan/step.ts';
-import { listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
+import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
 import { buildNodePlan } from '../plan/plan.ts';
@@ -319,10 +319,12 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const stopsEarly = nodePlan.rebootReasons.length > 0 && (await mustShutDownInDrain(node, context));
   const steps = stopsEarly ? first : scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
-  const before = buildTurnBaseline(nodePlan, cluster, config);
+  const afterReboot = buildTurnBaseline(nodePlan, cluster, config);
+  // Only a reboot can bring back what the running kernel may have broken. Until then, the kernel's record keeps that demand.
+  const before = nodePlan.rebootReasons.length > 0 || config.rollback !== undefined ? afterReboot : buildNodeHealthBaseline(node, cluster);
   await probeCanaries(nodePlan, cluster, context);
   const wave: PlannedStepGroup = { wave: `before:${node}`, steps, before };
-  return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, before, cluster, context), recordWave(wave, context));
+  return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, afterReboot, cluster, context), recordWave(wave, context));
 }
 
 async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {

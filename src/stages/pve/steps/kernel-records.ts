@@ -79,10 +79,12 @@ export async function recordNewKernel(
   await changeUpdateTrials(ports, ({ kernels }) => {
     const areas = kernels.flatMap((other) => (other.node === node ? listOpenAreas(other, verdicts) : []));
     const old = kernels.find((other) => other.node === node && other.kernel === kernel);
+    // A turn without a reboot is judged by the node's present state, which must not replace the last good one.
+    const kept = stage === 'planned' && old?.run === record.run && old.openAreas !== undefined ? old.baseline : baseline;
     return {
       kernels: [
         ...kernels.flatMap((other) => (other.node === node ? retire(other) : [advanceOther(other)])),
-        { ...record, failure: old?.failure, openAreas: areas.length === 0 ? undefined : areas },
+        { ...record, baseline: kept, failure: old?.failure, openAreas: areas.length === 0 ? undefined : areas },
       ],
     };
   });
@@ -123,7 +125,7 @@ function describeAcceptances(record: KernelRecord, context: RunContext): readonl
   const state = context.state();
   // A run that 0.5.0 has paused has the baseline only in its journal.
   const rejoin = state.steps.get(buildNodeStepId(record.node, 'rejoin'))?.step;
-  const before = rejoin?.kind === 'rejoin' ? rejoin.before : record.baseline;
+  const before = rejoin?.kind === 'rejoin' && record.stage !== 'planned' ? rejoin.before : record.baseline;
   const tolerated = [...(record.baseline?.kernelErrors ?? []), ...(context.perRun.toleratedKernelErrors?.get(record.node) ?? [])];
   const ids = listAcceptedIds(state).filter((id) => id.startsWith(`${record.node}/`));
   const isAccepted = isKernelAccepted(record, ids);
