@@ -38,6 +38,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   readonly waitedForWindow?: true;
   /** Set if other runs or a refresh went on during a pause. It lists the machines whose earlier turn another run has followed. */
   readonly patchedMeanwhile?: readonly string[];
+  /** True if the nodes get packages that were planned before a later start of the run's schedule. */
+  readonly hasMissedStart?: true;
   /** True if a person, and not the timer, has ended the last pause. */
   readonly isResumedByPerson?: boolean;
   /** True if the timer has resumed the run at least once. */

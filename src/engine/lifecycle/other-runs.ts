@@ -4,10 +4,13 @@ import { isNodeExcluded } from '../../config/node-settings.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
 import type { StateStore } from '../../ports/store.ts';
-import type { RunState } from '../journal/run-state.ts';
+import { includesWindowWait, type RunState } from '../journal/run-state.ts';
 import { readMachineRecords } from '../records/record-store.ts';
 import { excludeAllNodes, type MachinePatchStage, type Runtime } from '../runtime.ts';
 import { findReservation } from '../schedules/reservations.ts';
+import { findSchedule } from '../../config/schedules.ts';
+import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { listStartsMs } from '../../model/time/schedule-times.ts';
 
 /**
  * Returns a runtime whose checks, plans and cluster lock know the reservations.
@@ -65,4 +68,12 @@ export async function readChangesDuringPause(
   return {
     patchedMeanwhile: records.flatMap(({ title, lastTurn }) => (lastTurn && lastTurn.run !== run && lastTurn.atMs > sinceMs ? title : [])),
   };
+}
+
+/** A run that has waited for its window takes the start of its schedule instead. */
+export function hasMissedStartDuringPause(state: RunState, { config, ports }: Runtime): boolean {
+  const { trigger, phase, paused, plan, lastAtMs, pauses } = state;
+  if (trigger !== 'timer' || phase !== 'paused' || includesWindowWait(paused) || (plan?.nodePlans.length ?? 0) === 0) return false;
+  const { times = [] } = findSchedule(config, getScheduleName(state)) ?? {};
+  return listStartsMs(times, config.time_zone, pauses.at(-1)?.startedAtMs ?? lastAtMs, ports.clock.now()).length > 0;
 }

@@ -27,7 +27,7 @@ import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { runThenReleaseLock } from './release-run.ts';
 import { moveRunToEnd } from '../journal/run-order.ts';
 import { findOfflineNodePause } from '../schedules/waiting-runs.ts';
-import { readChangesDuringPause } from './other-runs.ts';
+import { hasMissedStartDuringPause, readChangesDuringPause } from './other-runs.ts';
 
 /**
  * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
@@ -82,6 +82,7 @@ export async function resumeRun(
       ...(options.trigger.kind === 'timer' ? { resumedByTimer: true } : {}),
       ...omitUndefined({ accepted }),
       ...(await readChangesDuringPause(store, unfinished)),
+      ...(hasMissedStartDuringPause(unfinished, runtime) ? { hasMissedStart: true } : {}),
     });
     return executeRun(
       runtime,

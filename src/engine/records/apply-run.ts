@@ -15,6 +15,7 @@ import { isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { updatePatchDates } from './patch-dates.ts';
 import { updateFailedDrain } from './failed-drain.ts';
 import { updateIgnoredShutdown } from './ignored-shutdown.ts';
+import { addWorkOfMissedStart } from './missed-start.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -26,6 +27,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateHarmfulUpdate,
   updateUnrelatedDamage,
   updateFaults,
+  addWorkOfMissedStart,
   updateFailedDrain,
   updateIgnoredShutdown,
   updateDoubt,
@@ -51,7 +53,7 @@ export function applyRunToRecords(records: readonly MachineRecord[], state: RunS
 /** A turn counts once, unless the run's final health check has found something new. */
 export function applyRunToRecord(record: MachineRecord, state: RunState): MachineRecord {
   const isIncluded = record.includedTurns?.[state.run] !== undefined && !isUnhealthyAtEnd(record.title, state);
-  return (isIncluded ? [addCopiesOfRun, updateHarmfulUpdate, updateIgnoredShutdown] : runUpdates).reduce(
+  return (isIncluded ? [addCopiesOfRun, updateHarmfulUpdate, updateIgnoredShutdown, addWorkOfMissedStart] : runUpdates).reduce(
     (updated, update) => update(updated, state),
     record,
   );

@@ -114,6 +114,8 @@ async function judgeLaterRuns(
     (header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true && (header.beganAtMs ?? 0) > triedAtMs,
   );
   if ((await findLastSuccess(store, fullRuns)) !== undefined) return { kind: 'settled' };
+  if (state?.hasMissedStart === true && state.phase === 'finished' && state.beganAtMs < firstTriedAtMs)
+    return { kind: 'due', triedAtMs: Math.max(triedAtMs, state.lastAtMs), restoresApproval: false, completed: [] };
   const own = state !== undefined && state.lastAtMs > firstTriedAtMs ? state : undefined;
   const byHand = await listMachinesPatchedByHand(store, headers, own?.beganAtMs ?? firstTriedAtMs, schedule.config.upgrade === 'none');
   if (own !== undefined && isCaughtUp(listDueMachines(own), byHand)) return { kind: 'settled' };

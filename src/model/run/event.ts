@@ -106,6 +106,8 @@ export type RunEvent =
       readonly resumedByTimer?: true;
       /** The machines that other runs have patched during the pause. It is empty if only their package lists have changed. */
       readonly patchedMeanwhile?: readonly string[];
+      /** Set if the run's schedule fell due again during the pause. The nodes keep their planned packages, so that start is not served. */
+      readonly hasMissedStart?: true;
       /** If this is set, the run does no further work of its own. It is ended, and this rollback then begins. */
       readonly handover?: RollbackHandover;
     }
