@@ -180,9 +180,9 @@ for (const policy of ['shutdown', 'migrate'])
   test(`asks a VM that has ignored its shutdown before a container with the policy ${policy}`, async () => {
     const config = `guests: { policy: { 101: shutdown, 110: ${policy} }, patch: { 110: { name: wiki } } }\n`;
     const program = await makeSite({ 101: desktop, 110: wiki }, config, { pve3: {} });
-    assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110], staysDue: false });
+    assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110] });
     assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, true]);
-    assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [], staysDue: false });
+    assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
     program.world.guest(101).shutdownMs = undefined;
     assert.deepEqual(await fireTimer(program, 7), { ...caughtUp, stopped: [101, 110] });
   });

@@ -9,7 +9,7 @@ import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import { addNotificationFact, toNotificationFacts } from '../../notifications/message-facts.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { leavesWorkDue } from '../../engine/journal/work-due.ts';
+import { findEarliestRetryMs } from '../../engine/journal/work-due.ts';
 import { findFailedDrain } from '../../engine/records/failed-drain.ts';
 import { getDrainRetryMs } from '../../stages/pve/guest-decisions/drain-retry.ts';
 
@@ -22,7 +22,7 @@ export async function addNextAttempt(
   try {
     const next = runtime && (await readNextAttempt(runtime, message.schedule ?? defaultScheduleName, notBeforeMs));
     if (next === undefined) return message;
-    return add(`${formatWeekdayDateTime(next.atMs)}${next.isRetry ? ', and in each later window until the work is done' : ''}`);
+    return add(`${formatWeekdayDateTime(next.atMs)}${next.isRetry && notBeforeMs === undefined ? ', and in each later window until the work is done' : ''}`);
   } catch (error) {
     return add(`unknown (${String(error)})`);
   }
@@ -34,7 +34,7 @@ export async function addNextAttemptAfterRun(
   state: RunState,
   runtime: Runtime | undefined,
 ): Promise<NotificationMessage> {
-  if (state.postponed !== undefined || leavesWorkDue(state)) return addNextAttempt(message, runtime);
+  if (state.postponed !== undefined || findEarliestRetryMs(state) === 0) return addNextAttempt(message, runtime);
   const [failed] = state.nodesDone.flatMap(({ node }) => findFailedDrain(node, state) ?? []);
   return failed === undefined ? message : addNextAttempt(message, runtime, getDrainRetryMs(failed));
 }

@@ -16,15 +16,21 @@ import { listSkippedMachines } from './skipped-machines.ts';
 
 /** Returns true if the run has ended short of its work, for a cause that may pass. */
 export function leavesWorkDue(state: RunState): boolean {
-  if (state.phase !== 'finished') return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state);
+  return findEarliestRetryMs(state) < Infinity;
+}
+
+/** Returns the time from which a retry could do some of the remaining work: 0 if that is at once, and `Infinity` if none is due. */
+export function findEarliestRetryMs(state: RunState): number {
+  if (state.phase !== 'finished')
+    return state.phase === 'abandoned' && state.postponed !== undefined && !hasDisruptedInVain(state) ? 0 : Infinity;
   if (state.plan?.skippedMachines.some(({ subject, isReserved }) => isReserved === true && parseGuestTitle(subject) === undefined) === true)
-    return true;
-  if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return true;
-  if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ node }) => hasDownloadFailed(node, state))) return true;
-  return listUnpatchedMachines(state).some(({ subject, preventsSuccess }) => {
-    const limit = findNodeLimit(state, subject);
-    return preventsSuccess && limit !== undefined && limit.isLasting !== true;
-  });
+    return 0;
+  if (state.plan?.skippedMachines.some(({ hasApprovedWork }) => hasApprovedWork) === true) return 0;
+  if (hasEveryRefreshFailed(state) || state.nodesDone.some(({ node }) => hasDownloadFailed(node, state))) return 0;
+  const limits = listUnpatchedMachines(state).flatMap(({ subject, preventsSuccess }) =>
+    preventsSuccess ? (findNodeLimit(state, subject) ?? []) : [],
+  );
+  return Math.min(...limits.map(({ isLasting, notBeforeMs = 0 }) => (isLasting === true ? Infinity : notBeforeMs)));
 }
 
 /** Lists the machines that wait for the schedule's next start. That includes one whose update has failed, which a retry would disrupt again. */

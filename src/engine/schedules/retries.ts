@@ -11,7 +11,7 @@ import { findNextStartMs, listStartsMs } from '../../model/time/schedule-times.t
 import type { StateStore } from '../../ports/store.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
-import { leavesWorkDue, listCompletedMachines, listDueMachines } from '../journal/work-due.ts';
+import { findEarliestRetryMs, leavesWorkDue, listCompletedMachines, listDueMachines } from '../journal/work-due.ts';
 import { readApprovalFile } from '../planning/approval-file.ts';
 import { settleUsedApproval } from '../planning/approval.ts';
 import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
@@ -21,11 +21,11 @@ import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 
 type WorkState =
   | { readonly kind: 'settled' | 'in-progress' }
-  | { readonly kind: 'due'; readonly triedAtMs: number; readonly restoresApproval: boolean; readonly completed: readonly string[] };
+  | { readonly kind: 'due'; readonly triedAtMs: number; readonly notBeforeMs?: number; readonly restoresApproval: boolean; readonly completed: readonly string[] };
 
 /** Returns when the next window opens, or `undefined` if there is none or the schedule starts by the end of that window anyway. */
-export function findRetryMs({ times, config }: Schedule, triedAtMs: number): number | undefined {
-  const opensAtMs = getFollowingWindowMs(config, triedAtMs);
+export function findRetryMs({ times, config }: Schedule, triedAtMs: number, notBeforeMs = 0): number | undefined {
+  const opensAtMs = getFollowingWindowMs(config, Math.max(triedAtMs, notBeforeMs));
   const window = getConfiguredWindowStatus(config, opensAtMs);
   if (window.kind !== 'open') return undefined;
   const startsMs = listStartsMs(times, config.time_zone, triedAtMs, opensAtMs + window.leftMinutes * 60_000);
@@ -58,7 +58,7 @@ export async function listRetries(store: StateStore, config: Config, queue: Sche
     const schedule = findSchedule(config, name);
     if (schedule === undefined || queue.waiting.some((start) => start.name === name)) continue;
     const work = await readWorkState(store, schedule, unserved);
-    const dueAtMs = work.kind === 'due' ? findRetryMs(schedule, work.triedAtMs) : undefined;
+    const dueAtMs = work.kind === 'due' ? findRetryMs(schedule, work.triedAtMs, work.notBeforeMs) : undefined;
     if (dueAtMs !== undefined) retries.push({ name, dueAtMs, isRetry: true });
   }
   return retries;
@@ -120,15 +120,16 @@ async function judgeLaterRuns(
   const byHand = await listMachinesPatchedByHand(store, headers, own?.beganAtMs ?? firstTriedAtMs, schedule.config.upgrade === 'none');
   if (own !== undefined && isCaughtUp(listDueMachines(own), byHand)) return { kind: 'settled' };
   const completed = [...new Set([...(own === undefined ? [] : listCompletedMachines(own)), ...byHand])].sort();
+  const notBeforeMs = own !== undefined && leavesWorkDue(own) ? findEarliestRetryMs(own) : 0;
   if (state === undefined || state.lastAtMs <= triedAtMs || state.refused !== undefined)
-    return { kind: 'due', triedAtMs, restoresApproval: false, completed };
+    return { kind: 'due', triedAtMs, notBeforeMs, restoresApproval: false, completed };
   if (!leavesWorkDue(state)) return { kind: 'settled' };
-  return { kind: 'due', triedAtMs: state.lastAtMs, restoresApproval: keepsApproval(schedule, state), completed };
+  return { kind: 'due', triedAtMs: state.lastAtMs, notBeforeMs, restoresApproval: keepsApproval(schedule, state, notBeforeMs), completed };
 }
 
 /** A node that is always skipped must not keep the schedule's later starts to old versions, so that approval ends with the last retry. */
-function keepsApproval(schedule: Schedule, { phase, nodesDone, lastAtMs }: RunState): boolean {
-  if (phase !== 'finished' || findRetryMs(schedule, lastAtMs) !== undefined) return true;
+function keepsApproval(schedule: Schedule, { phase, nodesDone, lastAtMs }: RunState, notBeforeMs: number): boolean {
+  if (phase !== 'finished' || findRetryMs(schedule, lastAtMs, notBeforeMs) !== undefined) return true;
   const nextStartMs = findNextStartMs(schedule.times, schedule.config.time_zone, lastAtMs) ?? lastAtMs;
   const hasRetries = findRetryMs(schedule, nextStartMs) !== undefined;
   return !hasRetries && nodesDone.length === 0;

@@ -18,6 +18,8 @@ export interface NodeLimit {
   readonly checks?: readonly string[];
   /** True if the node waits for a regular start, because the obstacle is part of the set-up, or a retry would interrupt other guests. */
   readonly isLasting?: true;
+  /** A retry before this time would leave the node out again. */
+  readonly notBeforeMs?: number;
   /** The guests that did not leave, if the run has tried to drain the node. */
   readonly stuckGuests?: FailedDrain['guests'];
 }

@@ -16,13 +16,13 @@ import { findStorageServer } from './open-shutdown.ts';
 import { isGuestReadyToEvacuate } from './start-order.ts';
 
 /** This is less than a week, so that it is over when a weekly schedule starts again. */
-const retryDelayMs = 6.5 * 24 * 60 * 60_000;
+export const drainRetryDelayMs = 6.5 * 24 * 60 * 60_000;
 const delayReason = 'another attempt would interrupt other guests first, so the timer makes one only at a regular start, at most weekly';
 const lateStopReason = 'it might obey another request too late and stay off, so the timer makes one at most weekly';
 
 /** An attempt in a retry belongs to an earlier start, so it does not cost the next one. */
 export function getDrainRetryMs({ atMs, wasRetry }: FailedDrain): number {
-  return wasRetry === true ? atMs : atMs + retryDelayMs;
+  return wasRetry === true ? atMs : atMs + drainRetryDelayMs;
 }
 
 /**
@@ -67,10 +67,13 @@ export function listDelayedDrains(
   const startMs = config.plannedStartMs ?? cluster.takenAtMs;
   return cluster.nodes.flatMap(({ name }): readonly NodeLimit[] => {
     const failed = findMachineRecord(records, name)?.failedDrain;
-    if (failed === undefined || startMs >= getDrainRetryMs(failed) || startMs < failed.atMs - retryDelayMs) return [];
+    if (failed === undefined) return [];
+    const notBeforeMs = config.completedMachines === undefined ? getDrainRetryMs(failed) : failed.atMs + drainRetryDelayMs;
+    if (startMs >= notBeforeMs || startMs < failed.atMs - drainRetryDelayMs) return [];
     const stuck = listStuckGuests(name, failed, cluster, config);
     const mayStopLate = failed.guests.some(({ vmid, mayStop }) => mayStop === true && stuck.some((guest) => guest.vmid === vmid));
-    if (stuck.length === 0 || !(mayStopLate || wouldInterruptOthersFirst(name, stuck, cluster, config))) return [];
+    const interruptsOthers = stuck.length > 0 && wouldInterruptOthersFirst(name, stuck, cluster, config);
+    if (!mayStopLate && !interruptsOthers) return [];
     if (!buildPlan().nodePlans.some(({ node, steps }) => node === name && getDrainScope(steps) !== 'none')) return [];
     return [
       {
@@ -79,7 +82,7 @@ export function listDelayedDrains(
         headline: failed.headline,
         evidence: mayStopLate ? lateStopReason : delayReason,
         advice: failed.advice,
-        isLasting: true,
+        ...(interruptsOthers ? { isLasting: true } : { notBeforeMs }),
       },
     ];
   });

@@ -20,7 +20,7 @@ import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { delayDisruptiveDrain } from '../guest-decisions/drain-retry.ts';
+import { delayDisruptiveDrain, drainRetryDelayMs } from '../guest-decisions/drain-retry.ts';
 import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
 import { hasRestartedGuestsInTurn } from '../../../engine/journal/work-due.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
@@ -105,7 +105,7 @@ async function findLimitForDrain(error: PauseError, node: string, context: RunCo
     evidence,
     advice,
     stuckGuests,
-    ...(stuckGuests.some(({ mayStop }) => mayStop === true) ? { isLasting: true } : {}),
+    ...(stuckGuests.some(({ mayStop }) => mayStop === true) ? { notBeforeMs: run.beganAtMs + drainRetryDelayMs } : {}),
   };
 }
 
