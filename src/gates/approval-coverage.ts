@@ -9,6 +9,10 @@ import { maxReasonLength, toSingleLine } from '../model/text/untrusted-text.ts';
 import { limitPossibleRestarts } from '../model/plan/possible-restarts.ts';
 import { addHookCommandHashes } from '../model/run/hook-secrets.ts';
 import { listPlanWidenings, type PlanComparison, type PlanWidening } from './plan-differences.ts';
+import { isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
+import { findNodeLimit, type NodeLimit } from '../model/run/node-limit.ts';
+import { formatShortList } from '../model/text/format.ts';
+import type { Config } from '../config/schema.ts';
 
 export type ApprovalSettings = PlanComparison['config'];
 
@@ -48,6 +52,33 @@ export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: Appro
   const hasWork =
     !isEmptyPlan(limited) || plan.skipsBlockedWork === true || skippedMachines.some((skip) => skip.isReserved ?? skip.hasApprovedWork);
   return skipped.length > 0 && hasWork ? limited : plan;
+}
+
+/**
+ * Leaves out the drain and reboot of the first node that would interrupt a further guest. The later nodes are judged on the reduced plan,
+ * in which that guest does not move to them.
+ */
+export function findUnapprovedNodeLimit(plan: Plan, config: Pick<Config, 'approvedPlan' | 'nodeLimits'>): NodeLimit | undefined {
+  const { approvedPlan } = config;
+  if (approvedPlan === undefined) return undefined;
+  const announced = [...approvedPlan.nodePlans, ...(approvedPlan.machines ?? [])].flatMap(listDisruptedGuests);
+  for (const turn of plan.nodePlans) {
+    const titles = listDisruptedGuests(turn).flatMap((guest) => (isDisruptionCovered(guest, announced) ? [] : guest.title));
+    if (titles.length === 0 || findNodeLimit(config, turn.node) !== undefined) continue;
+    return {
+      nodes: [turn.node],
+      skips: 'reboot',
+      headline: `the approved plan does not cover this interruption of ${formatShortList(titles)}`,
+      evidence: '',
+      advice: `review and approve a new plan: proxroll ${formatCommandWithScope('plan', approvedPlan)}`,
+    };
+  }
+  return undefined;
+}
+
+/** If the limit leaves no work, now or for a retry, the full plan is refused instead. That refusal names a digest to approve. */
+export function hasWorkDespiteLimit(full: Plan, reduced: Plan): boolean {
+  return !isEmptyPlan(reduced) || full.skipsBlockedWork === true;
 }
 
 function listUnapprovedWidenings(approved: Plan, plan: Plan, config: ApprovalSettings): readonly PlanWidening[] {

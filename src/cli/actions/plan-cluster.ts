@@ -28,6 +28,7 @@ import { limitRuntime } from '../../engine/planning/node-limits.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval-coverage.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -97,6 +98,13 @@ export async function planWithTimerLimits(runtime: Runtime, buildPlan: (runtime:
   const planned = await buildPlan(runtime);
   const limits = await predictTimerLimits(runtime, planned);
   if (limits.length > 0) return planWithTimerLimits(limitRuntime(runtime, limits), buildPlan);
+  const { approvedPlan } = runtime.config;
+  const unapproved = findUnapprovedNodeLimit(planned.plan, runtime.config);
+  if (approvedPlan !== undefined && unapproved !== undefined) {
+    const reduced = await planWithTimerLimits(limitRuntime(runtime, [unapproved]), buildPlan);
+    const isCovered = listUnapprovedWork(approvedPlan, reduced.plan, runtime.config).length === 0;
+    if (isCovered && hasWorkDespiteLimit(planned.plan, reduced.plan)) return reduced;
+  }
   return { ...planned, findings: [...(runtime.config.nodeLimits ?? []).map(toNodeLimitFinding), ...planned.findings] };
 }
 

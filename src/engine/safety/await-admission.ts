@@ -34,6 +34,7 @@ import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { selectRecentRefreshes } from '../planning/recent-refreshes.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { limitRuntime } from '../planning/node-limits.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit } from '../../gates/approval-coverage.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */
@@ -66,7 +67,13 @@ export async function waitUntilRunMayStart(runtime: Runtime, options: RunOptions
   const { run, cluster, plan, refreshFailures } = decision;
   const scope = { run, only: options.only, ...(plan === undefined ? {} : { refreshed: true as const }) };
   const limits = runtime.stages.nodes.decideLimits(cluster, runtime.config, scope, refreshFailures);
-  return limits.length === 0 ? decision : waitUntilRunMayStart(limitRuntime(runtime, limits), options);
+  if (limits.length > 0) return waitUntilRunMayStart(limitRuntime(runtime, limits), options);
+  if (plan === undefined || !decision.findings.some(({ check }) => check === 'approval')) return decision;
+  const unapproved = findUnapprovedNodeLimit(plan, runtime.config);
+  if (unapproved === undefined) return decision;
+  const reduced = await waitUntilRunMayStart(limitRuntime(runtime, [unapproved]), { ...options, refreshed: decision.refreshed ?? [] });
+  const isInVain = reduced.kind === 'blocked' || (reduced.kind === 'begin' && !hasWorkDespiteLimit(plan, reduced.plan ?? plan));
+  return isInVain ? decision : reduced;
 }
 
 async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<RunStartDecision> {

@@ -1,0 +1,83 @@
+/** What one night leaves undone costs no more than it must in the following weeks. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Repositories } from '../year/repositories.ts';
+import { container, installUnattended, newKernel } from '../engine/schedules/unattended-site.ts';
+
+const oldKernel = '6.14.11-4-pve';
+const withSchedule = (settings: string): string => `time_zone: Europe/Berlin\nschedules: { monthly: { ${settings} } }\n`;
+
+test('an upgrade without a reboot is not blamed for a pool that has degraded since the last kernel', async () => {
+  const { world, program, until, listPauses } = await installUnattended({
+    nodes: { pve1: {}, pve2: { newKernel, zfs: 'healthy' }, pve3: {} },
+    guests: {},
+  });
+  program.config = `${withSchedule('schedule: [sun 04:00]')}nodes: { pve1: { reboot: never } }\n`;
+  await until(10);
+  world.node('pve2').zfs = 'degraded';
+  const repositories = new Repositories(world);
+  for (const day of [17, 24]) {
+    repositories.publishKernel();
+    await until(day);
+    assert.deepEqual([listPauses(), world.node('pve2').runningKernel], [[], newKernel]);
+    assert.notEqual(world.node('pve3').runningKernel, oldKernel);
+  }
+});
+
+for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
+  test(`a start that passes during a pause stays due after the resumed run, ${patch === '' ? 'without' : 'with'} guests`, async () => {
+    const { world, program, until, type, publishFix } = await installUnattended({
+      nodes: { pve1: {}, pve2: { pending: [{ name: 'nano', to: '9' }] }, pve3: {} },
+    });
+    program.config = withSchedule('schedule: [sun 04:00], windows: [sun 04:00-08:00, wed 04:00-08:00]') + patch;
+    const { apt } = world.node('pve2');
+    apt.failing.add('nano');
+    await until(10);
+    publishFix();
+    await until(17);
+    apt.failing.clear();
+    apt.repair();
+    assert.equal((await type('resume --now')).exit, 0);
+    await until(18);
+    assert.match((await type('status')).output, /problem of pve2: not patched/);
+    await until(20);
+    assert.doesNotMatch((await type('status')).output, /problem of|updates? pending/);
+  });
+
+test('a monthly schedule asks a VM that ignores its shutdown once a week, and leaves the other guests running', async () => {
+  const { world, program, until, messages, events } = await installUnattended({
+    guests: { 101: { name: 'desktop', on: 'pve2', shutdownMs: 'never' }, 110: container('wiki', 'pve2') },
+  });
+  program.config = `${withSchedule('schedule: [first sunday 04:00], windows: [daily 04:00-08:00]')}guests.policy: shutdown\n`;
+  await until(10);
+  assert.match(JSON.stringify(messages), /"next attempt","value":"Sun 2026-04-12 04:00/);
+  const stopped: number[] = [];
+  world.log.listen(({ event }) => void (event.type === 'guest.stopped' && stopped.push(event.vmid)));
+  await until(23);
+  assert.deepEqual([events.filter(({ type }) => type === 'run.began').length, stopped], [2, []]);
+  world.guest(101).shutdownMs = undefined;
+  await until(24);
+  assert.equal(world.node('pve2').runningKernel, newKernel);
+});
+
+test('a container that has arrived since the approval costs only the reboot of its node, until that is approved', async () => {
+  const { world, program, until, type, messages } = await installUnattended({
+    nodes: { pve1: {}, pve2: { newKernel }, pve3: { newKernel } },
+    guests: { 110: container('wiki', 'pve1') },
+  });
+  program.config = withSchedule('schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans');
+  await type('approve --yes --schedule monthly');
+  world.guests.place(world.guest(110), 'pve2');
+  const stopped: number[] = [];
+  world.log.listen(({ event }) => void (event.type === 'guest.stopped' && stopped.push(event.vmid)));
+  await until(10, '03:45');
+  await type('notify plan');
+  const notice = JSON.stringify(messages.filter(({ kind }) => kind === 'planned'));
+  await until(17);
+  assert.deepEqual([world.node('pve2').runningKernel, world.node('pve3').runningKernel, stopped], [oldKernel, newKernel, []]);
+  assert.match(notice, /the timer skips the drain and reboot of pve2: the approved plan does not .*ct 110/);
+  assert.match((await type('status')).output, /problem of pve2: not patched/);
+  await type('approve --yes --schedule monthly');
+  await until(24);
+  assert.equal(world.node('pve2').runningKernel, newKernel);
+});
