@@ -1,21 +1,26 @@
 /** What one night leaves undone costs no more than it must in the following weeks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Repositories } from '../year/repositories.ts';
+import type { WorldSpec } from '../../sim/world/spec.ts';
 import { container, installUnattended, newKernel } from '../engine/schedules/unattended-site.ts';
 
 const oldKernel = '6.14.11-4-pve';
-const withSchedule = (settings: string): string => `time_zone: Europe/Berlin\nschedules: { monthly: { ${settings} } }\n`;
+
+function install(spec: Partial<WorldSpec>, schedule: string, settings = ''): ReturnType<typeof installUnattended> {
+  return installUnattended(spec, settings, `schedules: { monthly: { ${schedule} } }`);
+}
 
 test('an upgrade without a reboot is not blamed for a pool that has degraded since the last kernel', async () => {
-  const { world, program, until, listPauses } = await installUnattended({
-    nodes: { pve1: {}, pve2: { newKernel, zfs: 'healthy' }, pve3: {} },
-    guests: {},
-  });
-  program.config = `${withSchedule('schedule: [sun 04:00]')}nodes: { pve1: { reboot: never } }\n`;
+  const { world, until, listPauses, repositories } = await install(
+    {
+      nodes: { pve1: {}, pve2: { newKernel, zfs: 'healthy' }, pve3: {} },
+      guests: {},
+    },
+    'schedule: [sun 04:00]',
+    'nodes: { pve1: { reboot: never } }',
+  );
   await until(10);
   world.node('pve2').zfs = 'degraded';
-  const repositories = new Repositories(world);
   for (const day of [17, 24]) {
     repositories.publishKernel();
     await until(day);
@@ -26,14 +31,17 @@ test('an upgrade without a reboot is not blamed for a pool that has degraded sin
 
 for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
   test(`a start that passes during a pause stays due after the resumed run, ${patch === '' ? 'without' : 'with'} guests`, async () => {
-    const { world, program, until, type, publishFix } = await installUnattended({
-      nodes: { pve1: {}, pve2: { pending: [{ name: 'nano', to: '9' }] }, pve3: {} },
-    });
-    program.config = withSchedule('schedule: [sun 04:00], windows: [sun 04:00-08:00, wed 04:00-08:00]') + patch;
+    const { world, until, type, repositories } = await install(
+      {
+        nodes: { pve1: {}, pve2: { pending: [{ name: 'nano', to: '9' }] }, pve3: {} },
+      },
+      'schedule: [sun 04:00], windows: [sun 04:00-08:00, wed 04:00-08:00]',
+      patch,
+    );
     const { apt } = world.node('pve2');
     apt.failing.add('nano');
     await until(10);
-    publishFix();
+    repositories.publishSecurityFix('libssl3t64');
     await until(17);
     apt.failing.clear();
     apt.repair();
@@ -45,10 +53,13 @@ for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
   });
 
 test('a monthly schedule asks a VM that ignores its shutdown once a week, and leaves the other guests running', async () => {
-  const { world, program, until, messages, events } = await installUnattended({
-    guests: { 101: { name: 'desktop', on: 'pve2', shutdownMs: 'never' }, 110: container('wiki', 'pve2') },
-  });
-  program.config = `${withSchedule('schedule: [first sunday 04:00], windows: [daily 04:00-08:00]')}guests.policy: shutdown\n`;
+  const { world, until, messages, events } = await install(
+    {
+      guests: { 101: { name: 'desktop', on: 'pve2', shutdownMs: 'never' }, 110: container('wiki', 'pve2') },
+    },
+    'schedule: [first sunday 04:00], windows: [daily 04:00-08:00]',
+    'guests.policy: shutdown',
+  );
   await until(10);
   assert.match(JSON.stringify(messages), /"next attempt","value":"Sun 2026-04-12 04:00/);
   const stopped: number[] = [];
@@ -61,11 +72,13 @@ test('a monthly schedule asks a VM that ignores its shutdown once a week, and le
 });
 
 test('a container that has arrived since the approval costs only the reboot of its node, until that is approved', async () => {
-  const { world, program, until, type, messages } = await installUnattended({
-    nodes: { pve1: {}, pve2: { newKernel }, pve3: { newKernel } },
-    guests: { 110: container('wiki', 'pve1') },
-  });
-  program.config = withSchedule('schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans');
+  const { world, until, type, messages } = await install(
+    {
+      nodes: { pve1: {}, pve2: { newKernel }, pve3: { newKernel } },
+      guests: { 110: container('wiki', 'pve1') },
+    },
+    'schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans',
+  );
   await type('approve --yes --schedule monthly');
   world.guests.place(world.guest(110), 'pve2');
   const stopped: number[] = [];

@@ -13,16 +13,16 @@ export function container(name: string, on: string) {
   return { kind: 'lxc', name, on, inside: { services: [`${name}.service`] } } as const;
 }
 
-export async function installUnattended(spec: Partial<WorldSpec> = {}, settings = '') {
+const usualSettings = `guests.patch: { type:ct: true }
+schedules:
+  nightly: { schedule: [daily 03:00], targets: [type:ct] }
+  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00] }`;
+
+export async function installUnattended(spec: Partial<WorldSpec> = {}, settings = '', baseSettings = usualSettings) {
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: {}, pve2: { newKernel }, pve3: {} }, guests: { 110: container('wiki', 'pve1') }, ...spec },
     ownNode: 'pve1',
-    config: `time_zone: Europe/Berlin
-guests.patch: { type:ct: true }
-schedules:
-  nightly: { schedule: [daily 03:00], targets: [type:ct] }
-  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00] }
-${settings}`,
+    config: `time_zone: Europe/Berlin\n${baseSettings}\n${settings}`,
   });
   process.env['TZ'] = 'Europe/Berlin';
   const { world, clock } = program;
@@ -38,6 +38,7 @@ ${settings}`,
     world,
     messages,
     events,
+    repositories,
     until,
     type: (command: string) => clock.drive(systemd.run(command.split(' '))),
     listPauses: () => events.flatMap((event) => (event.type === 'run.paused' ? event.code : [])),
