@@ -41,7 +41,7 @@ for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
     const { apt } = world.node('pve2');
     apt.failing.add('nano');
     await until(10);
-    repositories.publishSecurityFix('libssl3t64');
+    repositories.publishSecurityFix('sudo');
     await until(17);
     apt.failing.clear();
     apt.repair();
