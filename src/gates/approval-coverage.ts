@@ -10,7 +10,7 @@ import { limitPossibleRestarts } from '../model/plan/possible-restarts.ts';
 import { addHookCommandHashes } from '../model/run/hook-secrets.ts';
 import { listPlanWidenings, type PlanComparison, type PlanWidening } from './plan-differences.ts';
 import { isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
-import { findNodeLimit, type NodeLimit } from '../model/run/node-limit.ts';
+import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../model/run/node-limit.ts';
 import { formatShortList } from '../model/text/format.ts';
 import type { Config } from '../config/schema.ts';
 
@@ -64,10 +64,11 @@ export function findUnapprovedNodeLimit(plan: Plan, config: Pick<Config, 'approv
   const announced = [...approvedPlan.nodePlans, ...(approvedPlan.machines ?? [])].flatMap(listDisruptedGuests);
   for (const turn of plan.nodePlans) {
     const titles = listDisruptedGuests(turn).flatMap((guest) => (isDisruptionCovered(guest, announced) ? [] : guest.title));
-    if (titles.length === 0 || findNodeLimit(config, turn.node) !== undefined) continue;
+    if (titles.length === 0 || isNodeLeftAlone(config, turn.node)) continue;
     return {
       nodes: [turn.node],
-      skips: 'reboot',
+      // Some packages need a drain even without a reboot.
+      skips: findNodeLimit(config, turn.node) === undefined ? 'reboot' : 'node',
       headline: `the approved plan does not cover this interruption of ${formatShortList(titles)}`,
       evidence: '',
       advice: `review and approve a new plan: proxroll ${formatCommandWithScope('plan', approvedPlan)}`,

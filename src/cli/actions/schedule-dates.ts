@@ -22,7 +22,9 @@ export async function addNextAttempt(
   try {
     const next = runtime && (await readNextAttempt(runtime, message.schedule ?? defaultScheduleName, notBeforeMs));
     if (next === undefined) return message;
-    return add(`${formatWeekdayDateTime(next.atMs)}${next.isRetry && notBeforeMs === undefined ? ', and in each later window until the work is done' : ''}`);
+    return add(
+      `${formatWeekdayDateTime(next.atMs)}${next.isRetry && notBeforeMs === undefined ? ', and in each later window until the work is done' : ''}`,
+    );
   } catch (error) {
     return add(`unknown (${String(error)})`);
   }

@@ -21,7 +21,13 @@ import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 
 type WorkState =
   | { readonly kind: 'settled' | 'in-progress' }
-  | { readonly kind: 'due'; readonly triedAtMs: number; readonly notBeforeMs?: number; readonly restoresApproval: boolean; readonly completed: readonly string[] };
+  | {
+      readonly kind: 'due';
+      readonly triedAtMs: number;
+      readonly notBeforeMs?: number;
+      readonly restoresApproval: boolean;
+      readonly completed: readonly string[];
+    };
 
 /** Returns when the next window opens, or `undefined` if there is none or the schedule starts by the end of that window anyway. */
 export function findRetryMs({ times, config }: Schedule, triedAtMs: number, notBeforeMs = 0): number | undefined {

@@ -41,7 +41,6 @@ const changes: readonly (readonly [title: string, name: ClusterName, config: str
   ['the hook of the nodes is gone', 'ha-services', ''],
   ['the approved drain was due to "drain: always"', 'drain-always', ''],
   ['guests would stay during an upgrade of corosync', 'corosync', 'drain: when-rebooting'],
-  ['a guest has got another policy', 'mixed-versions', 'guests: { policy: { 103: shutdown } }'],
 ];
 
 for (const [title, name, config] of changes)
@@ -51,3 +50,10 @@ for (const [title, name, config] of changes)
     assert.match(program.log, /the cluster has changed since plan \w+ was approved/);
     assert.deepEqual(listUpgradedNodes(program), []);
   });
+
+test('the approval does not cover the shutdown of a guest that has got another policy', async () => {
+  const program = await restore('mixed-versions', 'guests: { policy: { 103: shutdown } }');
+  await program.runs();
+  assert.match(program.log, /the approved plan does not cover this interruption of vm 103/);
+  assert.ok(program.world.log.entries.every(({ event }) => event.type !== 'guest.stopped' || event.vmid !== 103));
+});

@@ -31,9 +31,24 @@ test('a deleted guest does not void the approval', async () => {
   assert.equal(program.world.node('pve2').runningKernel, '6.14.11-9-pve');
 });
 
+const furtherGuests: readonly (readonly [string, (program: SimulatedProgram) => void])[] = [
+  ['ct 210 (scratch)', (program) => addGuest(program, 'lxc')],
+  ['vm 201 (mail)', (program) => (program.config += 'guests.policy: { 201: shutdown }')],
+];
+
+for (const [guest, change] of furtherGuests)
+  test(`leaves out the reboot that would interrupt a further guest: ${guest}`, async () => {
+    const program = await approvePlan(world);
+    change(program);
+    const { severity, facts } = await sendNotice(program);
+    assert.deepEqual([severity, facts.find(({ name }) => name === 'left out')?.value.includes(guest)], ['warning', true]);
+    await runTimer(program);
+    assert.deepEqual(readVersions(program, 'pve2', 'nano'), ['2']);
+    assert.equal(program.world.log.entries.filter(({ event }) => ['guest.stopped', 'node.down'].includes(event.type)).length, 0);
+  });
+
 const furtherWork: readonly (readonly [string, string, (program: SimulatedProgram) => void])[] = [
-  ['pve2: restarts ct 210 (scratch)', '', (program) => addGuest(program, 'lxc')],
-  ['pve2: shuts down vm 201 (mail)', '', (program) => (program.config += 'guests.policy: { 201: shutdown }')],
+  ['pve2: restarts ct 210 (scratch)', 'drain: always', (program) => addGuest(program, 'lxc')],
   ['pve3: is patched too', 'on_repository_change: continue', (program) => publish(program, 'pve3', [{ name: 'bash', to: '9' }])],
 ];
 

@@ -119,7 +119,7 @@ test('highlights what has changed since the approval', async () => {
   const { messages } = await look();
   assert.match(
     text(messages),
-    /^plan changed, new approval needed before Mon 04:00.*\n.*approved by alice on .*pve3: restarts ct 210 \(scratch\)/,
+    /\nleft out: the timer skips .*pve3: the approved plan does not cover this interruption of ct 210 \(scratch\); review and approve/,
   );
   assert.equal(messages[0]?.severity, 'warning');
 });
