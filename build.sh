@@ -380,6 +380,8 @@ test_everything() {
   begin_testing "$default_timeout"
   [[ $1 != all ]] || begin_checkpoints
   start_phase lint run_part lint check_style
+  # The test files take longest and need no package, so they start first.
+  start_phase tests unit_tests "$part" "$tests_timeout"
   phase package test_package
   if ((EUID != 0)); then
     if [[ ${CI:-} == true ]]; then
@@ -395,7 +397,6 @@ test_everything() {
     start_phase lab lab "$proofs"
   fi
   phase types run_part types check_types
-  start_phase tests unit_tests "$part" "$tests_timeout"
   if [[ $1 == all ]]; then
     phase year test_year
     phase seeds test_seeds

@@ -321,7 +321,7 @@ test('the dashboard loads without inputs and with every panel in place', () => {
 });
 
 describe('a real node exporter and a real Prometheus', { skip: missing('prometheus', 'prometheus-node-exporter') }, () => {
-  test('scrapes every metric, loads and fires the rules, and answers every dashboard query', async () => {
+  test('scrapes every metric, loads and fires the rules, and answers every dashboard query', async (t) => {
     const textfiles = join(folder, 'collector');
     mkdirSync(textfiles);
     chmodSync(folder, 0o755);
@@ -337,7 +337,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
       ],
       () => got(`http://127.0.0.1:${exporterPort}/metrics`),
     );
-    after(() => exporter.stop());
+    t.after(() => exporter.stop());
     const scraped = await got(`http://127.0.0.1:${exporterPort}/metrics`);
     assert.match(scraped, /^node_textfile_scrape_error 0$/m);
     const series = (text: string): readonly string[] =>
@@ -370,7 +370,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
         if (data.result.length === 0) throw new Error('nothing scraped yet');
       },
     );
-    after(() => prometheus.stop());
+    t.after(() => prometheus.stop());
 
     const { panels } = JSON.parse(readFileSync(shipped('grafana/proxroll.json'), 'utf8')) as { panels: readonly Panel[] };
     for (const { title, targets } of panels)

@@ -1,6 +1,7 @@
 /** Runs several test files in this process, and measures how long each takes. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { before, describe, test } from 'node:test';
+import { captureAsyncTracking } from './async-tracking.ts';
 import './v8-tuning.ts';
 
 /**
@@ -30,7 +31,9 @@ export function runTestGroup(paths: readonly string[], durationsFile: string): v
   };
   // No test runs until all files are imported, because one file's top-level code must not interfere with another file's tests.
   const imported = importFiles();
-  test(`${paths.length} files with tests must be readable`, () => imported);
+  const stopAsyncTracking: () => void = captureAsyncTracking(() =>
+    test(`${paths.length} files with tests must be readable`, () => imported.then(() => stopAsyncTracking())),
+  );
 }
 
 /** Reads a clock that stands still while this thread waits for a free core, so that other load on the machine hardly counts. */
