@@ -7,6 +7,7 @@ import { parseBlockers } from './advice-works/printed-problems.ts';
 import { checkAdviceWorks } from './advice-works/property.ts';
 import { editGuests, editWorld, openSite, type ChangedSite } from './advice-works/site.ts';
 import { generateRandomCluster, withSchedules } from './clusters.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 /** Among other obstacles, these seeds draw a detached disk beside a local one, unequal votes in a pair, and a missing backup. */
 const siteSeeds = [
@@ -24,7 +25,7 @@ for (const [name, seed] of siteSeeds)
     assert.deepEqual(await checkAdviceWorks(readSite(name), seed), []);
   });
 
-for (const seed of [2, 6, 9, 10])
+for (const seed of selectTestCases([2, 6, 9, 10]))
   test(`advice works in the random world of seed ${seed}`, async () => {
     assert.deepEqual(await checkAdviceWorks(generateRandomCluster(seed), seed), []);
   });

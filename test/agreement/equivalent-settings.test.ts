@@ -6,6 +6,7 @@ import { generateRandomCluster, type TestCluster } from './clusters.ts';
 import { compareSpellings } from './equivalent-settings/index.ts';
 import type { Spelling } from './equivalent-settings/spellings.ts';
 import { drawTrial, type TrialScope } from './equivalent-settings/trial.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 const otherCase = 'tag in another case, excluding the others';
 
@@ -18,7 +19,7 @@ const checks: readonly (readonly [TestCluster, seed: number, TrialScope, readonl
   [generateRandomCluster(7), 7, 'targets', ['name', 'type', 'old keys']],
 ];
 
-for (const [cluster, seed, scope, spellings] of checks) {
+for (const [cluster, seed, scope, spellings] of selectTestCases(checks)) {
   const trial = drawTrial(cluster, seed, scope);
   test(`equivalent settings give the same run on ${cluster.name}, where ${trial.description}`, async () => {
     const { expected, violations } = await compareSpellings(trial, spellings);

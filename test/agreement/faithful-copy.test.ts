@@ -7,6 +7,7 @@ import { generateRandomCluster, openCluster, type TestCluster } from './clusters
 import { compareRehearsalWithRun } from './faithful-copy/property.ts';
 import { withRealValues } from './faithful-copy/real-values.ts';
 import { listUndeclaredDifferences, listScenarioNames, readScenarioCluster, compareWithCopy } from './faithful-copy/scenario-worlds.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 const checks: readonly (readonly [TestCluster, targets: readonly string[]])[] = [
   [withRealValues(readSite('two-nodes'), 1), []],
@@ -17,7 +18,7 @@ const checks: readonly (readonly [TestCluster, targets: readonly string[]])[] = 
   [generateRandomCluster(22), []],
 ];
 
-for (const [cluster, targets] of checks)
+for (const [cluster, targets] of selectTestCases(checks))
   test(`a rehearsal agrees with the plan and the run on ${[cluster.name, ...targets].join(', ')}`, async () => {
     assert.deepEqual(await compareRehearsalWithRun(cluster, () => targets), []);
   });

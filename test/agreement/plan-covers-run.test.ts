@@ -3,14 +3,15 @@ import { test } from 'node:test';
 import { readSite } from '../sites/sites.ts';
 import { generateRandomCluster } from './clusters.ts';
 import { checkPlanCoversRun } from './plan-covers-run/property.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 // The seed selects what changes after the approval, so each site meets another change.
-for (const [site, seed] of [
+for (const [site, seed] of selectTestCases([
   ['single-node', 5],
   ['two-nodes', 7],
   ['home-cluster', 8],
   ['office', 6],
-] as const)
+] as const))
   test(`the plan covers the run on ${site}`, async () => assert.deepEqual(await checkPlanCoversRun(readSite(site), seed), []));
 
 for (const seed of [1, 31])

@@ -21,7 +21,12 @@ export function isTestCaseSelected(index: number): boolean {
   return isInWorkShare(index, { mine, of });
 }
 
+/** Returns the cases that belong to the selected part. Never pass regression tests, because every change must run those. */
+export function selectTestCases<Case>(cases: readonly Case[]): readonly Case[] {
+  return cases.filter((_case, index) => isTestCaseSelected(index));
+}
+
 /** Returns the seeds from 1 to `last` that belong to the selected part. */
 export function listSelectedSeeds(last: number): readonly number[] {
-  return Array.from({ length: last }, (_, index) => index + 1).filter((seed) => isTestCaseSelected(seed - 1));
+  return selectTestCases(Array.from({ length: last }, (_, index) => index + 1));
 }

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runOrdinarySeed } from './ordinary-seeds.ts';
 import { formatSeedResult } from './report.ts';
+import { listSelectedSeeds } from '../runner/test-sampling.ts';
 
-for (let seed = 1; seed <= 30; seed++)
+for (const seed of listSelectedSeeds(30))
   test(`the world of seed ${seed} survives its faults`, async () => {
     const result = await runOrdinarySeed(seed);
     assert.deepEqual(result.wrong, [], formatSeedResult(result));

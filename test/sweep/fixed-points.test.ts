@@ -1,16 +1,19 @@
 /**
  * Injects the faults of `fixed-points.tsv`. Each line has a scenario, a fault, and the time in milliseconds. The points are stored instead
- * of sampled, so that a new scenario or a reworded log does not select other ones.
+ * of sampled, so that a new scenario or a reworded log does not select other ones. `./build.sh test` runs a part of them, and every
+ * line whose fourth column is `regression`.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { sweepFaults } from './faults.ts';
 import { formatSweepFailure, readSweepScenario, runWithFaultAt } from './scenarios.ts';
+import { isTestCaseSelected } from '../runner/test-sampling.ts';
 
 const lines = readFileSync(new URL('fixed-points.tsv', import.meta.url), 'utf8')
   .trimEnd()
-  .split('\n');
+  .split('\n')
+  .filter((line, index) => line.endsWith('\tregression') || isTestCaseSelected(index));
 const unreached: string[] = [];
 
 for (const line of lines) {

@@ -16,6 +16,7 @@ import {
   listSweepScenarioNames,
 } from './scenarios.ts';
 import type { FaultInjectionPoint } from './scenarios.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 const threeNodePoints = await listFaultInjectionPoints(readSweepScenario('settled-three-nodes'));
 
@@ -79,7 +80,7 @@ test('samples deterministically across all injection points', () => {
   assert.ok(new Set(sample.map(({ fault }) => fault.title)).size >= 7);
 });
 
-for (const place of sampleEvenly(threeNodePoints, 9, 1))
+for (const place of selectTestCases(sampleEvenly(threeNodePoints, 9, 1)))
   test(`patches three nodes despite a fault: ${place.fault.title} at ${place.count}`, async () => {
     const result = await runWithFaultAt(place);
     assert.deepEqual(result.wrong, [], formatSweepFailure(place, result));

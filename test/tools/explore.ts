@@ -57,7 +57,7 @@ async function tryFaultPoint(seed: number): Promise<Trial> {
   const notes = [
     ...(count === 0 ? [] : [`Repeat it with: ${formatSweepCommand({ ...target, count })}`]),
     'The sweep injects its fault into the scenario below. To keep it as a test, add this line to test/sweep/fixed-points.tsv:',
-    [name, target.fault.title, target.fromMs].join('\t'),
+    [name, target.fault.title, target.fromMs, 'regression'].join('\t'),
   ];
   return { name: `fault-${seed}`, problems: wrong, notes, scenario: readFileSync(join(scenariosFolder, name, 'scenario.yaml'), 'utf8') };
 }

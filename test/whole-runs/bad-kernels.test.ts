@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatBadKernelCase, listBadKernelCases, runBadKernelCase } from './bad-kernel-table.ts';
+import { selectTestCases } from '../runner/test-sampling.ts';
 
 const rows = listBadKernelCases();
 const symptoms = [...new Set(rows.map(({ symptom }) => symptom))];
 
 // Each symptom gets one kind of cluster, and the kinds take turns. Ceph doubles the cost, so only the symptoms that need it have it.
-for (const [index, symptom] of symptoms.entries()) {
+for (const [index, symptom] of selectTestCases([...symptoms.entries()])) {
   const all = rows.filter((row) => row.symptom === symptom);
   const candidates = all.every(({ hasCeph }) => hasCeph) ? all : all.filter(({ hasCeph }) => !hasCeph);
   const row = candidates[index % candidates.length];

@@ -154,34 +154,50 @@ const ruleCases: readonly RuleCase[] = [
   { title: 'Locked by a backup', rules: [], guest: { lock: 'backup' } },
 ];
 
+export interface GuestTableRow {
+  readonly title: string;
+  readonly releases: readonly (8 | 9)[];
+  /** Returns the text of a cell. The reason of a blocker is added to `notes`, unless it is there already. */
+  readonly simulate: (major: 8 | 9, policy: GuestPolicy, notes: string[]) => Promise<string>;
+}
+
+const guestRows = guestCases.map(({ title, guest, world }): GuestTableRow => ({
+  title,
+  releases: [9, 8],
+  simulate: (major, policy, notes) =>
+    simulateOutcome(buildWorld(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
+}));
+
+const ruleRows = ruleCases.map(({ title, rules, guest, guests, only }): GuestTableRow => ({
+  title,
+  releases: only === undefined ? [9, 8] : [only],
+  simulate: (major, policy, notes) => {
+    const world = buildWorld(major, { ha: { state: 'started' }, ...guest }, {}, guests);
+    return simulateOutcome({ ...world, ha: { rules } }, { guests: { default: policy } }, notes);
+  },
+}));
+
+export const guestTableRows: readonly GuestTableRow[] = [...guestRows, ...ruleRows];
+
+/** Returns one line, or one for each release if their outcomes differ. */
+async function renderRow({ title, releases, simulate }: GuestTableRow, notes: string[]): Promise<readonly string[]> {
+  const rows = new Map<string, (8 | 9)[]>();
+  for (const major of releases) {
+    const cells: string[] = [];
+    for (const policy of guestPolicies) cells.push(await simulate(major, policy, notes));
+    const row = cells.join(' | ');
+    rows.set(row, [...(rows.get(row) ?? []), major]);
+  }
+  return [...rows].map(([row, on]) => `| ${title}${on.length === releases.length ? '' : `, Proxmox VE ${on.join()}`} | ${row} |`);
+}
+
 /** Runs every case in the simulator and returns the Markdown page. */
 export async function renderGuestOutcomeTable(): Promise<string> {
   const notes: string[] = [];
-  const rowsFor = async (title: string, releases: readonly (8 | 9)[], outcome: (major: 8 | 9, policy: GuestPolicy) => Promise<string>) => {
-    const rows = new Map<string, (8 | 9)[]>();
-    for (const major of releases) {
-      const cells: string[] = [];
-      for (const policy of guestPolicies) cells.push(await outcome(major, policy));
-      const row = cells.join(' | ');
-      rows.set(row, [...(rows.get(row) ?? []), major]);
-    }
-    return [...rows].map(([row, on]) => `| ${title}${on.length === releases.length ? '' : `, Proxmox VE ${on.join()}`} | ${row} |`);
-  };
   const alone: string[] = [];
-  for (const { title, guest, world } of guestCases)
-    alone.push(
-      ...(await rowsFor(title, [9, 8], (major, policy) =>
-        simulateOutcome(buildWorld(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
-      )),
-    );
+  for (const row of guestRows) alone.push(...(await renderRow(row, notes)));
   const managed: string[] = [];
-  for (const { title, rules, guest, guests, only } of ruleCases)
-    managed.push(
-      ...(await rowsFor(title, only === undefined ? [9, 8] : [only], (major, policy) => {
-        const world = buildWorld(major, { ha: { state: 'started' }, ...guest }, {}, guests);
-        return simulateOutcome({ ...world, ha: { rules } }, { guests: { default: policy } }, notes);
-      })),
-    );
+  for (const row of ruleRows) managed.push(...(await renderRow(row, notes)));
   const columns = guestPolicies.map((policy) => `\`${policy}\``);
   return `${pageHeader}
 ${formatTable(['guest', ...columns], alone)}

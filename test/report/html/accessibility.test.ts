@@ -7,6 +7,7 @@ import { launchBrowser, openTab } from '../../web/browser.ts';
 import { runAxe, type AxeResult } from './axe.ts';
 import { skipUnlessInstalled } from '../../support/required-programs.ts';
 import { sampleRuns } from '../sample-runs.ts';
+import { runsAllTestCases, selectTestCases } from '../../runner/test-sampling.ts';
 
 const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
@@ -40,16 +41,20 @@ const essential = [
   'document-title',
 ];
 
-for (const name of ['finished', 'paused'])
-  for (const [how, screen] of Object.entries({ 'on a desk in daylight': desktop, 'on a phone at night': phone }))
-    test(`the page of a run (${name}) is accessible, ${how}`, { skip }, async () => {
-      const { violations, passes } = await checkHtml(renderHtmlReport(buildRunReport((await sampleRuns[name]?.()) ?? [])), screen);
-      assert.deepEqual(violations, []);
-      assert.deepEqual(
-        essential.filter((rule) => !passes.includes(rule)),
-        [],
-      );
-    });
+for (const [name, how, screen] of selectTestCases([
+  ['finished', 'on a desk in daylight', desktop],
+  ['finished', 'on a phone at night', phone],
+  ['paused', 'on a desk in daylight', desktop],
+  ['paused', 'on a phone at night', phone],
+] as const))
+  test(`the page of a run (${name}) is accessible, ${how}`, { skip }, async () => {
+    const { violations, passes } = await checkHtml(renderHtmlReport(buildRunReport((await sampleRuns[name]?.()) ?? [])), screen);
+    assert.deepEqual(violations, []);
+    assert.deepEqual(
+      essential.filter((rule) => !passes.includes(rule)),
+      [],
+    );
+  });
 
 /** Copies the rows of the finished run under other names to get 16 nodes and 300 guests, because simulating that many is too slow. */
 async function largeReport(): Promise<RunReport> {
@@ -67,7 +72,9 @@ async function largeReport(): Promise<RunReport> {
   };
 }
 
-test('the page of a large run (16 nodes, 300 guests) is accessible', { skip }, async () => {
+const skipLargeRun = runsAllTestCases ? skip : 'it only repeats the rows of the finished run';
+
+test('the page of a large run (16 nodes, 300 guests) is accessible', { skip: skipLargeRun }, async () => {
   // The colours are those of the pages above, and to weigh them at each of some ten thousand words takes long.
   const { violations, passes } = await checkHtml(renderHtmlReport(await largeReport()), desktop, ['color-contrast']);
   assert.deepEqual(violations, []);

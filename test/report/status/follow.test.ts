@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { skipUnlessInstalled } from '../../support/required-programs.ts';
 import { TmuxTerminal } from '../../support/tmux-terminal.ts';
+import { selectTestCases } from '../../runner/test-sampling.ts';
 
 const service = fileURLToPath(new URL('../service-here.ts', import.meta.url));
 const program = fileURLToPath(new URL('../follow-here.ts', import.meta.url));
@@ -36,10 +37,10 @@ function onlyOnce({ source }: RegExp): RegExp {
   return new RegExp(`(?<![^])(?=[^]*${source})(?![^]*${source}[^]*${source})`, 'm');
 }
 
-for (const [from, to] of [
+for (const [from, to] of selectTestCases([
   [80, 200],
   [200, 80],
-] as const)
+] as const))
   test(
     `status --follow of a service with its state folder must stand in a real terminal of ${from} columns, and when it becomes one of ${to}`,
     { skip: skipUnlessInstalled('tmux') },
