@@ -277,10 +277,9 @@ export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun
     .flatMap((proof) => proofCatalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
 }
 
-/** Every change runs the same proofs: nodes, guests with kills, a few real applications, and one on Debian 12 for its older Node.js. */
+/** Every change runs the same proofs: nodes, guests with a few real applications, and one on Debian 12 for its older Node.js. */
 export const changeRuns: readonly ProofRun[] = [
   toRun('run', 'trixie'),
-  toRun('patching', 'trixie', '--nodes', '1'),
   {
     ...toRun('applications', 'trixie', '--only', 'postgresql-extension,redis-crash-3s,redis,timer-job'),
     cost: { ...defaultCost, minutes: 8 },

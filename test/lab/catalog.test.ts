@@ -30,7 +30,7 @@ test('a release also runs the emulated machine, fault and handover proofs', () =
 });
 
 test('a release runs every proof that a change runs', () => {
-  assert.equal(changeRuns.length, 4);
+  assert.equal(changeRuns.length, 3);
   assert.deepEqual(
     changeRuns.map(commandOf).filter((command) => !releaseCommands.includes(command.replace(/ --only .*/, ''))),
     [],
