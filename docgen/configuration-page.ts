@@ -64,7 +64,7 @@ export function renderConfigurationPage(): string {
     assert.ok(listed.includes(name), `add ${name} to a topic in docgen/configuration-page.ts`);
   return `# Configuration
 
-proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. Start from a [recommended configuration](recommended.md);
+proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. Start from \`proxroll config suggest\` or a [recommended configuration](recommended.md);
 [household.yaml](../etc/household.yaml) shows the further sections.
 
 \`proxroll config check\` checks the file and reports errors with line numbers; \`proxroll config show\` prints the settings in use. If the file has an error, no command starts (exit code 2).

@@ -42,6 +42,7 @@ With \`--json\`, a command prints one JSON document on stdout. Progress and mess
 | \`finished\` | nothing failed. Machines may have been skipped, and work may remain | 0 |
 | \`incomplete\` | a machine, a hook or the final check failed | 6 |
 | \`cancelled\`, \`refused\` | somebody cancelled it, or its plan was not allowed to start | 0, or 6 after a failure |
+| \`postponed\` | the timer has ended it at an obstacle, and tries again | 0, or 6 after a failure |
 
 \`status\` also exits with 6 for [open damage](troubleshooting.md#open-problems) from an earlier run, and for a schedule that has been failing to patch.
 

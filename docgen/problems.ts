@@ -46,6 +46,9 @@ explanations.
 A \`blocker\` prevents a run, and pauses one that is in progress before its next node. So does \`unknown\`: something could not be checked. A \`warning\` or \`info\`
 stops nothing.
 
+The entries describe a run that you start. Unless something is damaged, the timer [skips what is blocked](schedule.md#when-one-node-is-in-the-way), or
+[ends its run and tries again](schedule.md#when-a-run-meets-an-obstacle).
+
 A paused run is at a safe point: no upgrade or migration is interrupted, and quorum is kept. Take your time, fix what is named, then
 \`proxroll resume\`. \`proxroll status\`, \`proxroll check\` and \`proxroll changes\` change nothing and are always safe.
 

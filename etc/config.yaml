@@ -53,9 +53,9 @@
 #   the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it
 #   down for the reboot, and start it again on the same node. `migrate-or-shutdown`: like `migrate`, but like
 #   `shutdown` if its configuration or the hardware ties it to its node. `leave`: do nothing; it goes down with
-#   its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not
-#   start. A guest that cannot be moved as configured blocks its node in the same way. See `docs/guests.md` for
-#   how to choose.
+#   its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either is refused if
+#   you start it, and the timer leaves that work out. A guest that cannot be moved as configured blocks its node
+#   in the same way. See `docs/guests.md` for how to choose.
 #   (mapping to one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block)
 #  policy: {}
 
@@ -63,13 +63,13 @@
 #   setting selects them, including guests created later. `false` excludes them unless a more specific entry
 #   selects them, and `never` excludes them in any case. An entry that selects a VMID needs the name too,
 #   because VMIDs get reused; `proxroll guests` prints the lines to paste. With `snapshot: true` a guest gets a
-#   snapshot first and is rolled back, within 30 minutes of it, if its services do not come back;
-#   `snapshot: keep` leaves the rollback to you, and `snapshot: if-possible` also patches guests that cannot
-#   have one. With `backup: STORAGE`, a guest that gets no snapshot is backed up to that storage first. `checks`
-#   lists what must answer afterwards, such as `http://:3000/api/health`. `update` is a shell command that
-#   updates the application in every run, or a shipped recipe such as `recipe:pihole`. With `upgrade: command`,
-#   only that command updates the guest. `110: {name: dns1, ssh: USER@ADDRESS}` is for a VM without a guest
-#   agent. See `docs/guest-updates.md`.
+#   snapshot first and is rolled back, within 30 minutes of it, if its services do not come back. That discards
+#   the data written since; `snapshot: keep` leaves the rollback to you, and `snapshot: if-possible` also
+#   patches guests that cannot have one. With `backup: STORAGE`, a guest that gets no snapshot is backed up to
+#   that storage first. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update`
+#   is a shell command that updates the application in every run, or a shipped recipe such as `recipe:pihole`.
+#   With `upgrade: command`, only that command updates the guest. `110: {name: dns1, ssh: USER@ADDRESS}` is for
+#   a VM without a guest agent. See `docs/guest-updates.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}
 
@@ -123,7 +123,8 @@
 # `for` is `run`, `nodes`, `guests` or `machines`; `only` limits the hook to some nodes, machines, or guests by
 # their selectors. The commands run as root on the node that runs proxroll, for at most `timeout_minutes` (15).
 # Exit code 0 lets the run continue, 75 asks to be run again for up to `retry_minutes` (30), and any other code
-# pauses the run or fails that guest or machine. See `docs/hooks.md`.
+# pauses the run or fails that guest or machine. The timer skips the work of a failed `before` instead of
+# pausing. See `docs/hooks.md`.
 # (mapping to settings of its own)
 #hooks: {}
 
@@ -152,7 +153,8 @@
 # webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the
 # settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that
 # runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had
-# something to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.
+# something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing.
+# `receivers: {}` turns that off.
 # (mapping to a value in one of several formats)
 #receivers: {root: {kind: mail, severity: info, about: [planned, own-reboot, paused, drained, failed, blocked, result, not-back], to: [root]}}
 
@@ -416,7 +418,7 @@
 #   (whole number, 0 to 16)
 #  extra_moves: 2
 
-# How long a step may take before the run pauses.
+# How long a step may take before it counts as failed.
 #deadlines:
 
 #   Timeout for `apt-get update`, in minutes.
@@ -462,7 +464,7 @@
 #   (whole number, 1 to 1440)
 #  rejoin: 20
 
-# How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step
+# How many times a step is tried before it counts as failed. Before each retry, proxroll checks whether the step
 # already took effect. Retries are logged.
 #attempts:
 

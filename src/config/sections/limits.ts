@@ -105,7 +105,7 @@ export const deadlinesSchema = z
     ),
   })
   .prefault({})
-  .describe('How long a step may take before the run pauses.');
+  .describe('How long a step may take before it counts as failed.');
 
 export const attemptsSchema = z
   .strictObject({
@@ -121,5 +121,5 @@ export const attemptsSchema = z
   })
   .prefault({})
   .describe(
-    'How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step already took effect. Retries are logged.',
+    'How many times a step is tried before it counts as failed. Before each retry, proxroll checks whether the step already took effect. Retries are logged.',
   );

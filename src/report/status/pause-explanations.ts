@@ -120,7 +120,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'reboot.deadline': {
     means: 'The node has not come back from its reboot. Do not reboot any other node.',
-    fix: 'Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`. When the node is up, resume the run; the node will not be rebooted again.',
+    fix: 'Check the console of the node. If the new kernel hangs, choose the old kernel in the boot menu ("Advanced options"), and run `proxroll rollback NODE`. If the node was only slow or had another fault, resume the run when it is up; it will not be rebooted again.',
     more: 'With `new_kernel: try`, a power cycle brings the old kernel back. No other node boots the new kernel until you decide: `proxroll rollback NODE` keeps it off all nodes, and the `--accept` in the message lets them boot it.',
   },
   'reboot.old-kernel': {
