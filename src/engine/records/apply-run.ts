@@ -14,7 +14,7 @@ import { addUnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { updatePatchDates } from './patch-dates.ts';
 import { updateFailedDrain } from './failed-drain.ts';
-import { updateIgnoredShutdown } from './ignored-shutdown.ts';
+import { listGuestsLeftStopped, updateIgnoredShutdown } from './ignored-shutdown.ts';
 import { addWorkOfMissedStart } from './missed-start.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
@@ -76,14 +76,13 @@ export function applyDamagedRun(records: readonly MachineRecord[], readable: Run
   });
 }
 
-function addMachinesOfRun(
-  records: readonly MachineRecord[],
-  { plan, nodesDone, guests, unhealthy = [] }: RunState,
-): readonly MachineRecord[] {
+function addMachinesOfRun(records: readonly MachineRecord[], state: RunState): readonly MachineRecord[] {
+  const { plan, nodesDone, guests, unhealthy = [] } = state;
   const titles = new Set([
     ...[...(plan?.nodePlans ?? []), ...(plan?.machines ?? []), ...nodesDone].map(({ node }) => node),
     ...[...(plan?.skippedMachines ?? []), ...unhealthy].map(({ subject }) => subject),
     ...guests.flatMap(({ title, mayStop }) => (mayStop === true ? title : [])),
+    ...listGuestsLeftStopped(state).map(({ title }) => title),
   ]);
   const uids = new Map(plan?.machines?.map(({ node, steps }) => [node, steps[0]?.guestUid]));
   return addMachines(records, [...titles], uids);
