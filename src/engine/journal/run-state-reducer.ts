@@ -278,6 +278,10 @@ function reduceEvent(
     }
     case 'warned': {
       const { type, takesBack, limit, ...warning } = event;
+      // The last checks of a reboot may have found the obstacle.
+      if (limit?.skips === 'all')
+        for (const [id, known] of steps)
+          if (known.step.kind === 'reboot' && showsStepHadNoEffect('check.blocked', known)) holdStepWithoutEvents(steps, id, true);
       for (const node of limit?.nodes ?? []) removeUnfinishedSteps(state, node);
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, headline }) => subject !== event.subject || headline !== takesBack) };

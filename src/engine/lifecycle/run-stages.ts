@@ -89,11 +89,11 @@ export async function runAllStages(
   if (awaitsAdmission) await runHooksBeforeRun(context);
   // The guests are left alone once work on a node has begun, because after a resume that node's guests may be stopped or migrating.
   if (!hasAnyNodeTurnBegun(context)) {
-    if (getAdmittedPlan(context).machines?.some(({ beforeNodes }) => beforeNodes) === true) await replanMachinesAfterPause(context);
+    if (getAdmittedPlan(context).machines?.some(({ beforeNodes }) => beforeNodes) === true) await replanOutdatedMachines(context);
     for (const stage of later) await patchStageMachines(stage, context, 'before-nodes');
   }
   await nodes.execute(context, wasPaused);
-  await replanMachinesAfterPause(context);
+  await replanOutdatedMachines(context);
   await endRejectionsOfGoneGuests(context);
   for (const stage of later) await patchStageMachines(stage, context, 'after-nodes');
   await warnOfUnavailableSecurityUpdates(context);
@@ -252,11 +252,13 @@ function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
  *
  * @throws PauseError if the new plans are not admitted.
  */
-async function replanMachinesAfterPause(context: RunContext): Promise<void> {
+async function replanOutdatedMachines(context: RunContext): Promise<void> {
   const { config, stages } = context.runtime;
   const state = context.state();
-  if (!mayHaveNewerLists(state)) return;
   const plan = getAdmittedPlan(context);
+  // An obstacle that has stopped the nodes in mid-run may also concern some of the guests.
+  const wereNodesStopped = plan.nodePlans.length > 0 && state.nodeLimits?.some(({ skips }) => skips === 'all') === true;
+  if (!mayHaveNewerLists(state) && !wereNodesStopped) return;
   // Only the stages that have package lists can fall behind a repository.
   const later = stages.later.filter((stage) => stage.refresh !== undefined);
   const planned = plan.machines?.map(({ node }) => node) ?? [];

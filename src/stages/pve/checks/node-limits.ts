@@ -78,7 +78,7 @@ export function decideNodeLimits(
     // A limit can hide a blocker that concerns all nodes, because Ceph does not object to a node that stays up.
     const general = blockers.filter((blocker) => listAffectedNodes(blocker, cluster).length === 0 && blocker.check !== 'packages');
     if (general.length === 0 && own.length > 0) return extend([...limits, ...own]);
-    return extend([{ nodes, skips: 'all', ...summarize(general.length > 0 ? general : blockers) }]);
+    return extend([{ nodes, skips: 'all', ...summarizeBlockers(general.length > 0 ? general : blockers) }]);
   };
   return nodes.length === 0 ? [] : extend([]);
 }
@@ -89,7 +89,7 @@ export function findLimitOfNode(node: string, blockers: readonly Finding[], clus
   if (own.length === 0 || isNodeLeftAlone(config, node)) return undefined;
   const skips = findNodeLimit(config, node) === undefined && own.every(({ check }) => skipsByCheck[check] !== 'node') ? 'reboot' : 'node';
   const isLasting = own.every((blocker) => isPartOfSetUp(blocker, cluster, config));
-  return { nodes: [node], skips, ...summarize(own), ...(isLasting ? { isLasting } : {}) };
+  return { nodes: [node], skips, ...summarizeBlockers(own), ...(isLasting ? { isLasting } : {}) };
 }
 
 /** Returns what these checks still have against the work on a node, either directly or because the timer would skip another node. */
@@ -105,7 +105,7 @@ export function findRemainingObstacle(
     const affected = listAffectedNodes(finding, cluster);
     return affected.length === 0 || affected.includes(node);
   });
-  if (blockers.length > 0) return summarize(hideFollowOnFindings(blockers, cluster, config));
+  if (blockers.length > 0) return summarizeBlockers(hideFollowOnFindings(blockers, cluster, config));
   const limit = findNodeLimit({ nodeLimits: decideNodeLimits(cluster, config, scope) }, node);
   return limit?.checks?.every((check) => checks.includes(check)) === true ? limit : undefined;
 }
@@ -134,7 +134,7 @@ function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: Config):
 
 type Obstacle = Pick<NodeLimit, 'headline' | 'evidence' | 'advice' | 'checks'>;
 
-function summarize(blockers: readonly Finding[]): Obstacle {
+export function summarizeBlockers(blockers: readonly Finding[]): Obstacle {
   const join = (field: 'headline' | 'evidence' | 'advice'): string =>
     [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
   return {

@@ -45,6 +45,7 @@ import { tryLimitTurn } from './limit-turn.ts';
 import { findNodeLimit, type NodeLimit } from '../../../model/run/node-limit.ts';
 import { waitForLateShutdowns } from './late-shutdowns.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
+import { endStoppedTurn, tryStopNodeWork } from './stop-node-work.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -120,12 +121,15 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
 }
 
 async function takeTurn(node: string, context: RunContext, wasPaused: boolean): Promise<void> {
+  const limit = findNodeLimit(context.state(), node);
+  if (limit?.skips === 'all') return endStoppedTurn(node, limit, context);
   const before = context.getClusterState();
   try {
     await (node === context.runtime.config.manualNode ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
   } catch (error) {
     await callOffHaMaintenanceBeforeDrain(error, node, context);
-    if (await tryLimitTurn(error, node, before, context)) await takeTurn(node, context, false);
+    if ((await tryLimitTurn(error, node, before, context)) || (await tryStopNodeWork(error, node, context)))
+      await takeTurn(node, context, false);
     else if (!(await tryAbandonNode(error, node, context))) throw await learnFromError(error, node, context);
   }
 }
