@@ -194,9 +194,10 @@ async function reportEndedJob(
     : '';
   const log = `${formatRunFileLocation(context.state(), logFile)}${unmasked}`;
   const rejected = await readRejectedInstallsOfCommand(step, baseline, context);
+  const canRollBack = decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed;
   if (rejected.length > 0) {
     const causes = [`it installed ${describeRejectedInstalls(rejected)}`, ...('why' in verdict ? [verdict.why] : []), output];
-    return reportFailure(step, causes.join('; '), `see ${log}; ${manualDowngradeAdvice}`, context);
+    return reportFailure(step, causes.join('; '), `see ${log}; ${manualDowngradeAdvice}`, canRollBack, context);
   }
   if (verdict.kind === 'ran') return { yes: true, detail: `exit code 0; ${output}` };
   if (verdict.kind === 'unchanged') return { yes: true, detail: unchangedUpdateDetail };
@@ -205,8 +206,8 @@ async function reportEndedJob(
     ? `see ${log} and fix the cause, then: proxroll ${formatCommandWithScope('run', context.state())}`
     : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') {
-    const report = job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)) ? continueAfterFailure : reportFailure;
-    return report(step, `${verdict.why}; ${output}`, advice, context);
+    const goesOn = canRollBack || (job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)));
+    return reportFailure(step, `${verdict.why}; ${output}`, advice, goesOn, context);
   }
   const remedy =
     step.guest !== undefined && asksForDebian13(job.output)
@@ -224,19 +225,14 @@ async function isKnownHarmlessFailure({ node, packageManager = 'apt' }: MachineS
   return packageManager !== 'apt' || (await runQuery(getHostShell(context, node), dpkgAuditQuery)) === '';
 }
 
-async function reportFailure(step: MachineStep, evidence: string, advice: string, context: RunContext): Promise<StepProbeResult> {
-  const { node } = step;
-  if (!decideGuestRollback(step, context, { isCausedByUpgrade: true }).allowed)
-    throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
-  return continueAfterFailure(step, evidence, advice, context);
-}
-
-async function continueAfterFailure(
+async function reportFailure(
   { node }: MachineStep,
   evidence: string,
   advice: string,
+  goesOn: boolean,
   context: RunContext,
 ): Promise<StepProbeResult> {
+  if (!goesOn) throw new PauseError('upgrade.failed', { headline: `the update command of ${node} failed`, evidence, advice });
   await recordRemainingWork(node, `the update command failed (${evidence})`, advice, context);
   return { yes: true, detail: failedUpdateDetail };
 }
