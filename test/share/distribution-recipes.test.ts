@@ -15,12 +15,12 @@ type Files = Readonly<Record<string, string>>;
 async function runRecipe(name: string, programs: Files, files: Files) {
   const cwd = mkdtempSync(join(root, 'case-'));
   const scripts = Object.entries(programs).map(([program, body]) => [program, `#!/bin/sh\necho "${program} $*" >>calls\n${body}\n`]);
-  for (const [path = '', text = ''] of [...scripts, ...Object.entries({ calls: '', 'run/.keep': '', ...files })]) {
+  for (const [path = '', text = ''] of [...scripts, ...Object.entries({ calls: '', 'run/.keep': '', 'var/lib/.keep': '', ...files })]) {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
     writeFileSync(join(cwd, path), text, { mode: 0o755 });
   }
   const shipped = readFileSync(new URL(`../../share/update/${name}`, import.meta.url), 'utf8');
-  const recipe = shipped.replaceAll(/\/(run\/|proc\/|etc\/|usr\/lib\/|usr \])/g, './$1');
+  const recipe = shipped.replaceAll(/\/(run\/|var\/lib\/|proc\/|etc\/|usr\/lib\/|usr \])/g, './$1');
   const { exitCode, stdout } = await execa('/bin/sh', ['-c', recipe], {
     cwd,
     env: { PATH: `${cwd}:/usr/bin:/bin` },
@@ -229,3 +229,17 @@ test('a recipe says that nothing was changed only if it installed nothing', asyn
   ];
   for (const { stdout } of await Promise.all(busy)) assert.doesNotMatch(stdout, /nothing was changed/);
 });
+
+for (const [name, run, failure, success] of [
+  ['arch', runArch, `${changes}; ${scriptError}`, changes],
+  ['opensuse', runOpenSuse, `${installing}; exit 107`, installing],
+] as const)
+  test(`${name} keeps upgrading after a failed script, but reports it until its marker is removed`, async () => {
+    const marker = 'var/lib/proxroll-script-failed';
+    assert.equal((await run({ upgrade: failure })).read(marker), '');
+    for (const upgrade of ['', success]) {
+      const { outcome, stdout, listCalls } = await run({ upgrade }, { [marker]: '', 'usr/.keep': '', ...replacedLibrary });
+      assert.deepEqual([outcome, listCalls(/(sysupgrade|dist-upgrade)/).length], [[1, 'no restart'], 1]);
+      assert.match(stdout, /script.* failed.*\n.*proxroll-script-failed/);
+    }
+  });

@@ -94,7 +94,14 @@ const recipeSituations: readonly RecipeSituation[] = [
     exitCodeOnLeap: 0,
     printed: /are in conflict|nothing provides|will NOT be installed/,
   },
-  { title: 'a failing script', before: ['publish 8 failing-script'], version: 8, exitCode: 1, printed: /a package script.* failed/ },
+  {
+    title: 'a failing script',
+    before: ['publish 8 failing-script'],
+    after: ['rm /var/lib/proxroll-script-failed'],
+    version: 8,
+    exitCode: 1,
+    printed: /a package script.* failed/,
+  },
   { title: 'a failing hook', before: ['publish 9 failing-hook'], version: 9, exitCode: 1, printed: /a package script.* failed/ },
 ];
 
