@@ -86,7 +86,7 @@ export function addSchedulesToMetricsHistory(
   config: Config,
   nowMs: number,
 ): MetricsHistory {
-  if (!hasNamedSchedules(config)) return before;
+  if (!hasNamedSchedules(config) && config.schedule.length === 0) return before;
   const known = new Map(Object.entries(schedulesSinceMs ?? {}));
   return { ...before, schedulesSinceMs: Object.fromEntries(listSchedules(config).map(({ name }) => [name, known.get(name) ?? nowMs])) };
 }

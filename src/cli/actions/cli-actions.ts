@@ -12,7 +12,7 @@ import {
 } from '../../clients/linux/proxroll-units.ts';
 import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
 import { hasNamedSchedules } from '../../config/schedules.ts';
-import { followTimer, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
+import { followTimer, readOverdueDefaultSchedule, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { readApproval, readApprovedPlan, readApprovedTargets, saveApproval, withdrawApprovals } from '../../engine/planning/approval.ts';
@@ -213,7 +213,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (!hasNamed && !includesOnlySchedule) return undefined;
       const service = await readServiceActivity(actions);
       const startsMs = service.known ? await readNextTimerStart(localShell) : undefined;
-      if (!hasNamed && startsMs === undefined && runtime.config.timer !== 'approved-plans') return undefined;
+      if (!hasNamed && startsMs === undefined && runtime.config.timer !== 'approved-plans')
+        return service.known ? readOverdueDefaultSchedule(runtime, service.value) : undefined;
       const statuses = await readScheduleStatuses(runtime, {
         isTimerOn: startsMs !== undefined,
         hold: startsMs === undefined ? undefined : await readClusterHoldFile(localShell),

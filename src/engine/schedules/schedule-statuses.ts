@@ -3,7 +3,7 @@ import { applyRunSchedule, listSchedules, type Schedule } from '../../config/sch
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isScheduleHeldUp, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { isScheduleHeldUp, isScheduleStale, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readMetricsHistory } from '../journal/metrics-history.ts';
@@ -115,6 +115,20 @@ export async function readScheduleStatuses(
   const statuses: ScheduleStatus[] = [];
   for (const schedule of listSchedules(config)) statuses.push(await readStatus(schedule));
   return statuses;
+}
+
+/**
+ * Reports the unnamed schedule of a timer that is off, once it is overdue. A site that has set no `schedule`, and made its last run by hand,
+ * does not rely on the timer.
+ */
+export async function readOverdueDefaultSchedule(
+  environment: ScheduleEnvironment,
+  isServiceActive: boolean,
+): Promise<readonly ScheduleStatus[] | undefined> {
+  const { config, ports } = environment;
+  if (config.schedule.length === 0 && (await listRunHeaders(ports.store)).at(-1)?.trigger !== 'timer') return undefined;
+  const statuses = await readScheduleStatuses(environment, { isTimerOn: false, isServiceActive });
+  return statuses.some((status) => isScheduleStale(status, ports.clock.now())) ? statuses : undefined;
 }
 
 /** A run that began in time may take a second window. It gets no more, so that one which never ends does not look healthy. */
