@@ -17,7 +17,7 @@ export function listUnconfiguredItems(baseline: Lists, configured: Lists): reado
   );
 }
 
-/** A TCP port goes with its service. The DNS probes, and ports whose owner the baseline does not name, go with any service. Checks stay. */
+/** A TCP port goes with its service. DNS probes, workers and ports without a known owner go with any service. Checks stay. */
 export function omitRemovedItems(baseline: Lists, removed: readonly string[]): Lists {
   const gone = (baseline['workloads'] ?? []).filter((text) => {
     const { kind, name } = parseWorkload(text);
@@ -31,7 +31,7 @@ export function omitRemovedItems(baseline: Lists, removed: readonly string[]): L
     Object.entries(baseline).map(([what, names]) => [what, names.filter((name) => !keys.includes(`${what} ${name}`))]),
   );
   if (removed.every((key) => key.startsWith('mounts '))) return kept;
-  const { ports, unattributedPorts: _unattributed, udpPorts: _udp, answers = [], ...others } = kept;
+  const { ports, unattributedPorts: _unattributed, udpPorts: _udp, workers: _workers, answers = [], ...others } = kept;
   const knowsOwners = baseline['workloads'] !== undefined && ports !== undefined;
   return { ...others, ...(knowsOwners ? { ports } : {}), answers: answers.filter((name) => name.includes('://')) };
 }

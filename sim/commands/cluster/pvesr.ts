@@ -4,11 +4,13 @@ import { getLastReplicationMs } from '../../cluster/replication.ts';
 import { simulatePve8to9 } from '../packages/release-upgrade.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 import { simulateUnitFacts } from '../system/unit-facts.ts';
+import { simulatePs } from '../system/ps.ts';
 
-/** Simulates `env NAME=VALUE... PROGRAM...` for pvesr and pve8to9, the only programs that proxroll runs this way. */
+/** Simulates `env NAME=VALUE... PROGRAM...` for the programs that proxroll runs this way. */
 export function simulateEnvCommand(process: SimProcess): number {
   const args = process.argv.slice(1).filter((arg) => !arg.includes('='));
   if (args[0] === 'pvesr' && args[1] === 'status') return printPvesrStatus(process);
+  if (args[0] === 'ps') return simulatePs(process);
   if (args[0] === 'systemctl') return simulateUnitFacts(process, args.slice(1));
   if (args.includes('pve8to9')) return simulatePve8to9(process);
   return process.fail(127, `env: '${args[0] ?? ''}': No such file or directory`);

@@ -13,6 +13,7 @@ export function simulatePs(process: SimProcess): number {
   }
   if (process.argv.includes('pid=,ppid=,cgroup=')) return printProcessOwners(process);
   if (process.argv.includes('pid=,ppid=,etimes=,comm=')) return printPrograms(process);
+  if (process.argv.includes('pid=,ppid=,lstart=,args=')) return printStartTimes(process);
   const row = (sinceMs: number, args: string): string => `${Math.floor((world.timers.now() - sinceMs) / 1000)}`.padStart(7) + ` ${args}`;
   const units = [...node.units.values()].filter((unit) => unit.process !== undefined);
   process.out(
@@ -35,6 +36,16 @@ function printPrograms(process: SimProcess): number {
     row(3, 2, kernelMs, 'kworker/0:0'),
     ...node.services.map((name, index) => row(300 + index, 1, node.bootedAtMs, name.replace(/\.service$/, ''))),
     ...[...node.survivors].map((path, index) => row(900 + index, 1, kernelMs, path.replace(/^.*\//, ''))),
+  );
+  return 0;
+}
+
+/** No simulated machine has workers of pm2 or cron. */
+function printStartTimes(process: SimProcess): number {
+  const format = (atMs: number): string => new Date(atMs).toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+) (\S+) GMT$/, '$1 $3 $2 $5 $4');
+  process.out(
+    `      1       0 ${format(process.node.bootedAtMs)} /sbin/init`,
+    `   9000       1 ${format(process.world.timers.now())} ps -e`,
   );
   return 0;
 }

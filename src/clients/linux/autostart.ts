@@ -73,6 +73,10 @@ export function listUnattributedPorts(
   processes: readonly ProcessWithSystemdService[],
 ): readonly string[] {
   const knowsOwners = processes.some(({ service }) => service !== undefined) && listeners.some(({ pids }) => pids !== undefined);
-  const ofCron = new Set(processes.flatMap(({ pid, service = '' }) => (/^cron(d|ie)?\.service$/.test(service) ? pid : [])));
+  const ofCron = listCronPids(processes);
   return listeners.filter(({ pids = [] }) => !knowsOwners || pids.some((pid) => ofCron.has(pid))).map(({ place }) => place);
+}
+
+export function listCronPids(processes: readonly ProcessWithSystemdService[]): ReadonlySet<number> {
+  return new Set(processes.flatMap(({ pid, service = '' }) => (/^cron(d|ie)?\.service$/.test(service) ? pid : [])));
 }

@@ -83,6 +83,7 @@ function listMissingItems(
       return `port ${name}${program === '' ? '' : ` (${program})`} is no longer open`;
     },
     udpPorts: (name) => `UDP port ${name} is no longer open`,
+    workers: (name) => `worker ${name} is not running`,
     mounts: (name) => `${name} is no longer mounted`,
     answers: (name) => `${name} does not respond`,
     ...extra,
@@ -99,6 +100,7 @@ function listMissingItems(
 
 function weighLoss(what: string, name: string, { lasting = [], unattributedPorts = [] }: MachineHealthBaseline): Difference['weight'] {
   if (what === 'disks') return 'beyond-rollback';
+  if (what === 'workers') return 'doubtful';
   if ((what !== 'ports' && what !== 'mounts') || lasting.includes(buildAutostartKey(what, name))) return 'broken';
   return unattributedPorts.includes(name) ? 'doubtful' : 'harmless';
 }

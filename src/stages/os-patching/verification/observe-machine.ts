@@ -26,6 +26,7 @@ import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts
 import { netstatListenersQuery } from '../clients/openrc.ts';
 import { openrcStartupQuery, startJobsQuery, type Startup } from '../clients/startup.ts';
 import { buildAutostartKey, listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
+import { observeBaselineWorkers, observeWorkers } from './observe-workers.ts';
 
 export interface MachineObservation extends LookupResult {
   /** A list that could not be read is missing. */
@@ -77,6 +78,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   const resolvedName = findResolvedName(names, lookups);
   return {
     ...toLists(results),
+    ...(await observeBaselineWorkers(hostShell, processes)),
     workloads: workloads.map(serializeWorkload),
     services: permanent.flatMap(({ kind, name }) => (kind === 'service' ? name : [])),
     containers: workloads.flatMap((workload) => (workload.kind === 'container' && isRunning(workload) ? workload.name : [])),
@@ -97,7 +99,7 @@ export async function observeMachine(hostShell: HostShell, baseline: MachineHeal
   // A completed unit such as `postgresql.service` may be what starts a running one at boot.
   const expected = listBaselineWorkloads(baseline).filter((one) => isRunning(one) || (one.state === 'completed' && one.isStatic !== true));
   const workloads = await readWorkloads(hostShell, results, expected);
-  return { lists: toLists(results), workloads, ...omitUndefined({ resolves }) };
+  return { lists: { ...toLists(results), ...(await observeWorkers(hostShell, baseline)) }, workloads, ...omitUndefined({ resolves }) };
 }
 
 /** A machine that has neither systemd nor OpenRC is never known to be starting. */

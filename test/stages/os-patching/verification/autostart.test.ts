@@ -7,6 +7,10 @@ import type { CommandResult, ShellCommand } from '../../../../src/ports/shell.ts
 import { compareHealth } from '../../../../src/stages/os-patching/verification/compare-health.ts';
 import { observeBaseline, observeMachine } from '../../../../src/stages/os-patching/verification/observe-machine.ts';
 import { addUdpBaseline, observeUdpPorts } from '../../../../src/stages/os-patching/verification/udp-ports.ts';
+import fc from 'fast-check';
+import { assertProperty } from '../../../support/property.ts';
+import { parsed } from '../../../clients/command-results.ts';
+import { programStartsQuery } from '../../../../src/stages/os-patching/clients/program-starts.ts';
 
 /** Maps a part of a command line to its output, or to its exit code. Any other program is not installed. */
 type Answers = Readonly<Record<string, string | number>>;
@@ -220,3 +224,37 @@ test('counts the new processes of a worker as crashes, unless it was already exi
   assert.deepEqual(await listWatched(oldWorker), [77]);
   assert.deepEqual(await listWatched('RUNNING   pid 54, uptime 0:00:20'), []);
 });
+
+/** Each program is `TIME COMMAND` and a child of the launcher. The machine has booted at 01:00, and it is 09:00. */
+function launch(launcher: 'cron' | 'pm2-root', programs: readonly string[]): HostShell {
+  const daemon = launcher === 'cron' ? '/usr/sbin/cron -f' : 'PM2 v7.0.4: God Daemon (/root/.pm2)';
+  const own = [['9 1', `01:00:02 ${daemon}`], ...programs.map((text, index) => [`${20 + index} 9`, text])];
+  const all = [['1 0', '01:00:00 /sbin/init'], ...own, ['99 0', '09:00:00 ps -e']];
+  return connect({
+    lstart: all.map(([ids, text = '']) => `  ${ids} Fri Jan  1 ${text.replace(' ', ' 2027 ')}`).join('\n'),
+    'ps -e': own.map(([ids]) => `${ids} 0::/system.slice/${launcher}.service`).join('\n'),
+  });
+}
+
+const [nodeWorker, mailer] = ['03:00:00 node /srv/worker.js', '01:00:03 /usr/bin/python3.11 -u /srv/mail.py --token abc'];
+for (const [what, launcher, before, after, lost] of [
+  ['a worker that pm2 has given up', 'pm2-root', [nodeWorker, mailer], [mailer], ['node worker.js under pm2']],
+  ['a worker that pm2 keeps restarting', 'pm2-root', [nodeWorker], ['08:59:58 node /srv/worker.js'], ['node worker.js under pm2']],
+  ['one of two equal workers', 'pm2-root', [nodeWorker, nodeWorker], [nodeWorker], ['node worker.js #2 under pm2']],
+  ['a worker from @reboot', 'cron', ['01:00:03 /usr/sbin/CRON -f', '01:00:03 /bin/sh -c x', mailer], [], ['python mail.py under cron']],
+  ['a worker that is back with a new interpreter', 'cron', [mailer], ['08:59:00 python3.13 /srv/mail.py --token def'], []],
+  ['a long job of cron that ends', 'cron', ['02:00:00 rsync -a /srv /mnt'], [], []],
+  ['a short job of pm2 that ends', 'pm2-root', ['08:58:00 node /srv/report.js'], [], []],
+] as const)
+  test(`${lost.length > 0 ? 'doubts' : 'accepts'} ${what}`, async () => {
+    const baseline = await observeBaseline(launch(launcher, before));
+    const { regressions, doubts } = compareHealth(baseline, await observeMachine(launch(launcher, after), baseline));
+    assert.deepEqual([regressions, doubts], [[], lost.map((name) => `worker ${name} is not running`)]);
+  });
+
+test("a worker's name has none of its arguments", () =>
+  assertProperty(
+    fc.property(fc.string(), (args) => {
+      assert.equal(parsed(programStartsQuery, `20 9 Fri Jan  1 08:50:07 2027 node /srv/worker.js ${args}`)[0]?.program, 'node worker.js');
+    }),
+  ));
