@@ -1,7 +1,7 @@
 /** Runs discovery and planning on a simulated cluster, to check that a copy leads to the same decisions as the real cluster. */
 import type { Config } from '../../src/config/schema.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
-import { listBackupSpaceWarnings } from '../../src/stages/os-patching/backup/space-warnings.ts';
+import { listBackupWarnings } from '../../src/stages/os-patching/backup/plan-warnings.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import type { PlanningRecord } from '../../src/model/plan/planning-record.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
@@ -68,6 +68,6 @@ export async function planSimulatedCluster(
     const only = runtime.targets?.nodes ?? [];
     const plan = await clock.drive(buildFullPlan(runtime, cluster, only));
     const findings = runtime.stages.nodes.check(cluster, runtime.config, { only });
-    return { cluster, findings: [...findings, ...(await clock.drive(listBackupSpaceWarnings(plan, cluster, runtime)))], plan };
+    return { cluster, findings: [...findings, ...(await clock.drive(listBackupWarnings(plan, cluster, runtime)))], plan };
   });
 }

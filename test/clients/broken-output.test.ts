@@ -77,6 +77,7 @@ const mayBeSilent = new Set([
   ...['repositoryHostsQuery', 'fstabMountsQuery', 'nvmeSubsystemsQuery', 'rejectedSignaturesQuery'],
   // Every setting of vzdump.conf is optional.
   'temporaryFolderQuery',
+  'excludedPathsQuery',
   // It reports a record that it cannot read as damaged.
   'rollbackPinRecordQuery',
 ]);
@@ -110,6 +111,7 @@ const mayBeAnything = new Set([
   'zpoolStatusQuery',
   'repositoryHostsQuery',
   'temporaryFolderQuery',
+  'excludedPathsQuery',
   'rollbackPinRecordQuery',
 ]);
 

@@ -27,7 +27,15 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
       },
     ];
   });
-  return { ...world, guests: Object.fromEntries(guests) };
+  const nodes = Object.entries(world.nodes).map(([name, spec]) => {
+    const own = (plan.machines ?? []).filter(({ steps }) => world.guests?.[steps[0]?.guest?.vmid ?? 0]?.on === name);
+    const [paths] = own.flatMap((turn) => findPlannedBackup(turn)?.excludedPaths ?? []);
+    return [
+      name,
+      paths === undefined ? spec : { ...spec, files: { ...spec.files, '/etc/vzdump.conf': `exclude-path: ${paths}\n` } },
+    ] as const;
+  });
+  return { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests) };
 }
 
 /** A backup server stores only what has changed, and the size of a first backup is unknown. Both are assumed to fit. */

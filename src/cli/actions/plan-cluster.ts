@@ -11,7 +11,7 @@ import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
 import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from '../../engine/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
-import { listBackupSpaceWarnings } from '../../stages/os-patching/backup/space-warnings.ts';
+import { listBackupWarnings } from '../../stages/os-patching/backup/plan-warnings.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-conditions.ts';
 import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
@@ -171,7 +171,7 @@ async function planWithWarnings(
   findings: readonly Finding[],
 ): Promise<PlanResult> {
   const plan = await buildFullPlan(runtime, cluster, nodes);
-  return { cluster, findings: [...findings, ...(await listBackupSpaceWarnings(plan, cluster, runtime))], plan };
+  return { cluster, findings: [...findings, ...(await listBackupWarnings(plan, cluster, runtime))], plan };
 }
 
 export async function listClusterHoldFindings({ ports: { shell, clock } }: Runtime): Promise<readonly Finding[]> {

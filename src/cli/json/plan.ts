@@ -39,6 +39,7 @@ type Item<List extends readonly unknown[] | undefined> = NonNullable<List>[numbe
 const plannedBackup = object<PlannedBackup>({
   storage: [text, 'The storage that the backup is written to.'],
   leftOut: [texts, 'The disks and mount points that the backup lacks.'],
+  excludedPaths: [optional(text), 'The paths that `/etc/vzdump.conf` excludes from it.'],
   freeze: [optional(oneOf('moment', 'copy')), 'The container is frozen for a `moment`, or during the `copy` of its last changes.'],
 });
 

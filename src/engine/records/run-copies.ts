@@ -8,6 +8,7 @@ import type { RunState, StepState } from '../journal/run-state.ts';
 import { findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { isRestartStep, isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
 import { judgeTurn } from './turn-result.ts';
+import { listBackupOmissions } from '../../model/plan/protection.ts';
 
 export function addCopiesOfRun(record: MachineRecord, state: RunState): MachineRecord {
   const { title, copies: earlier = [] } = record;
@@ -47,7 +48,7 @@ export function findCopyOfTurn(machine: string, state: RunState): GuestCopy | un
   const name = making.status === 'done' ? making.detail : undefined;
   const copy = { run: state.run, atMs: making.startedAtMs, ...omitUndefined({ name }) };
   if (making.step.backup !== undefined) {
-    const { storage, leftOut } = making.step.backup;
+    const [{ storage }, leftOut] = [making.step.backup, listBackupOmissions(making.step.backup)];
     return { ...copy, state: 'unchecked', backup: { storage, leftOut, node: String(making.remembered['node']) } };
   }
   // The deletion journals a result only if the snapshot stays.

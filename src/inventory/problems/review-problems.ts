@@ -28,6 +28,7 @@ import { forgetDeletedSnapshots } from '../../engine/records/match-cluster.ts';
 import { reviewIgnoredShutdown } from '../../model/records/ignored-shutdown.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
 import { markUncheckedRepositories } from './unchecked-repositories.ts';
+import { findMissingBackups, markMissingBackups } from './missing-backups.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -38,7 +39,10 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   if (!cluster.guests.known) return;
   const reviews = new Map<string, UnverifiedTurn>();
   const getKey = ({ run, title, verdict }: UnverifiedTurn): string => `${run}/${title}/${verdict}`;
-  for (const record of await readMachineRecords(runtime.ports.store, cluster))
+  const stored = await readMachineRecords(runtime.ports.store, cluster);
+  // A listing may spin up a disk, so only a full refresh makes one.
+  const missing = await findMissingBackups(inventory === undefined ? [] : stored, cluster, runtime);
+  for (const record of stored)
     for (const turn of listUnpassedTurns(record)) reviews.set(getKey(turn), await reviewTurn(record, turn, cluster, runtime));
   const hasUnfinishedRun = inventory !== undefined && (await listUnfinishedRuns(runtime.ports.store)).length > 0;
   const update = (record: MachineRecord): MachineRecord => {
@@ -48,7 +52,7 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
     const reviewed =
       inventory && recheckNodeObstacle(endObsoleteWork(marked, inventory, cluster, runtime), inventory, cluster, runtime, hasUnfinishedRun);
     return {
-      ...forgetDeletedSnapshots(reviewed ?? record, cluster),
+      ...markMissingBackups(forgetDeletedSnapshots(reviewed ?? record, cluster), missing),
       unverified: record.unverified?.map((turn) => reviews.get(getKey(turn)) ?? turn),
       ...(repaired && {
         recheck: { run: repaired.run, title: repaired.title, copies: repaired.copies, atMs: cluster.takenAtMs, holdsCopy: true },

@@ -27,7 +27,12 @@ const freezeTexts: Readonly<Record<NonNullable<PlannedBackup['freeze']>, string>
   copy: 'the backup freezes it while the last changes are copied, because vzdump cannot use a snapshot of its volumes',
 };
 
-export function describePlannedBackup({ storage, leftOut, freeze }: PlannedBackup): readonly string[] {
+export function listBackupOmissions({ leftOut, excludedPaths }: Pick<PlannedBackup, 'leftOut' | 'excludedPaths'>): readonly string[] {
+  return excludedPaths === undefined ? leftOut : [`${excludedPaths} (vzdump.conf)`, ...leftOut];
+}
+
+export function describePlannedBackup({ storage, freeze, ...contents }: PlannedBackup): readonly string[] {
+  const leftOut = listBackupOmissions(contents);
   return [
     `backup to ${storage} first, unless it has a recent one there`,
     ...(leftOut.length === 0 ? [] : [`not in the backup: ${formatShortList(leftOut)}`]),
@@ -45,7 +50,7 @@ function describeRollback(turn: Turn): readonly string[] {
   );
 }
 
-function changesSoftware({ steps }: Turn): boolean {
+export function changesSoftware({ steps }: Turn): boolean {
   return steps.some(({ kind }) => /(upgrade|update-app)$/.test(kind));
 }
 

@@ -195,6 +195,8 @@ export interface PlannedBackup {
   readonly storage: string;
   /** The disks and mount points that the backup lacks, such as `mp0 (/mnt/films)`. */
   readonly leftOut: readonly string[];
+  /** The `exclude-path` of its node's vzdump.conf. The plan's digest does not cover it. */
+  readonly excludedPaths?: string;
   /** A container is frozen for a `moment` to snapshot several volumes, or during a `copy` of its last changes if they have no snapshots. */
   readonly freeze?: 'moment' | 'copy';
 }

@@ -22,6 +22,8 @@ export const guestCopySchema = z.object({
   state: z.enum(copyStates),
   /** How to go back to it. */
   advice: adviceSchema.optional(),
+  /** True if the last refresh found no intact backup of this name. */
+  isMissing: z.literal(true).optional(),
   problemSinceMs: z.number().optional(),
   /** True if it is not worth keeping even as the newest copy. */
   isObsolete: z.literal(true).optional(),

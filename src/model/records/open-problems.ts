@@ -3,7 +3,7 @@ import { omitUndefined } from '../omit-undefined.ts';
 import { listUnpassedTurns, problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
 import { formatAdviceLine, parseAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
 import { pluralize } from '../text/format.ts';
-import { describeCopy } from './guest-copy.ts';
+import { describeCopy, type GuestCopy } from './guest-copy.ts';
 import { listHeldCopies } from './held-copies.ts';
 import type { Fault, UnverifiedTurn } from './turn-facts.ts';
 
@@ -83,10 +83,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const [first, ...others] = faults;
   if (first === undefined) return [];
   const held = listHeldCopies(record).filter(({ name = '' }) => faults.some(({ copies }) => copies?.includes(name)));
-  const steps = [
-    ...first.advice,
-    ...held.reverse().flatMap((copy) => copy.advice ?? { text: `${describeCopy(copy)} is from before that` }),
-  ];
+  const steps = [...first.advice, ...held.reverse().flatMap(listCopyAdvice)];
   const details = omitUndefined({
     vmid: record.guest?.vmid,
     run: first.run || undefined,
@@ -98,6 +95,11 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const summary =
     kind === 'copy' && others.length > 0 ? `${first.cause} (and ${pluralize(others.length, 'similar problem')})` : first.cause;
   return [{ machine: record.title, kind, summary, steps, sinceMs: Math.min(...faults.map(({ sinceMs }) => sinceMs)), ...details }];
+}
+
+function listCopyAdvice(copy: GuestCopy): readonly AdviceStep[] {
+  if (copy.isMissing === true) return [{ text: `${describeCopy(copy)} is gone or corrupt, and a newer one may hold the damage` }];
+  return copy.advice ?? [{ text: `${describeCopy(copy)} is from before that` }];
 }
 
 /** An upgrade that fails and leaves damage opens two problems with the same text. A reader needs only the first. */

@@ -52,3 +52,18 @@ test('says since when a rollback discards data, and gives no age that goes out o
     'snapshot proxroll-1 was kept; to roll back',
   );
 });
+
+test('offers a backup only while its storage lists it', async () => {
+  const site = await FailingSite.create([{ pending: [app] }], 'backup: usb', ['app=4']);
+  await site.passNights(1);
+  const { backups } = site.program.world;
+  const backup = backups.all[0] ?? assert.fail();
+  backups.discard(backup);
+  await site.print('updates', '--refresh');
+  const status = await site.print('status');
+  assert.doesNotMatch(status, /pct restore/);
+  assert.match(status, /backup usb:\S+ is gone or corrupt/);
+  backups.add(backup);
+  await site.print('updates', '--refresh');
+  assert.match(await site.print('status'), /pct restore/);
+});

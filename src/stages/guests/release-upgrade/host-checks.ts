@@ -6,6 +6,7 @@ import { formatShortList } from '../../../model/text/format.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { buildUnknownProblem, type ReleaseProblem } from '../../pve/release-upgrade/problems.ts';
 import type { GuestHostFacts, UpgradeCopy } from './inspect-host.ts';
+import { listBackupOmissions } from '../../../model/plan/protection.ts';
 
 const check = 'release-host';
 
@@ -24,10 +25,16 @@ function checkCopy(copy: UpgradeCopy): readonly ReleaseProblem[] {
     const advice = copy.remedy ?? 'add a storage for backups';
     return [{ check, severity: 'blocker', headline, evidence: copy.why, advice, key: { kind: 'backup', names: [] } }];
   }
-  if (copy.kind === 'snapshot' || copy.leftOut.length === 0) return [];
+  if (copy.kind === 'snapshot' || listBackupOmissions(copy).length === 0) return [];
   const advice = 'if a database is stored there, copy it yourself, because the upgrade may convert it';
   return [
-    { check, severity: 'warning', headline: 'its backup will lack some of its data', evidence: formatShortList(copy.leftOut), advice },
+    {
+      check,
+      severity: 'warning',
+      headline: 'its backup will lack some of its data',
+      evidence: formatShortList(listBackupOmissions(copy)),
+      advice,
+    },
   ];
 }
 

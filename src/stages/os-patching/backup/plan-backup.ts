@@ -17,12 +17,13 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { InspectedSystem } from '../../../model/plan/planning-record.ts';
 import type { PlannedBackup } from '../../../model/plan/step.ts';
-import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
-import { findOwningRun } from '../clients/vzdump.ts';
+import { excludedPathsQuery, findOwningRun } from '../clients/vzdump.ts';
 import type { MachineToPatch } from '../machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 /** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
 export async function planBackup(
@@ -45,7 +46,12 @@ export async function planBackup(
   // The backup freezes the file system that it writes to, and could not be read once the guest is broken.
   if (listStoragesServedByMachine(identity, cluster).includes(storage))
     return { why: `it serves its own backup storage ${storage}`, remedy: 'name another storage in the setting backup' };
-  const backup = predictBackup(guest, guest.config.value, storage, cluster.storages.value);
+  const excluded = await queryExcludedPaths(guest, cluster, ports);
+  if (!excluded.known) return { why: `cannot plan its backup: ${excluded.why}`, remedy: `check /etc/vzdump.conf on ${node}` };
+  const backup = {
+    ...predictBackup(guest, guest.config.value, storage, cluster.storages.value),
+    ...omitUndefined({ excludedPaths: excluded.value }),
+  };
   const reserveBytes = config.limits.pool_free_mib * mib;
   // A listing takes a second, and may spin up a disk.
   if (row === undefined || (row.maxProtectedBackups === undefined && hasAmpleBackupSpace(row, guest.config.value, reserveBytes)))
@@ -80,11 +86,20 @@ export async function readExistingBackups(
 }
 
 export function queryBackups(
-  { node, vmid }: GuestFacts,
+  { node, vmid }: Pick<GuestFacts, 'node' | 'vmid'>,
   storage: string,
   { nodes, ownNode }: ClusterState,
   { shell }: Runtime['ports'],
 ): Promise<QueryResult<readonly BackupVolume[]>> {
   const host = buildNodeConnectionTarget(nodes.find(({ name }) => name === node) ?? { name: node }, ownNode);
   return tryQuery({ shell, host }, guestBackupsQuery(node, storage, vmid));
+}
+
+export function queryExcludedPaths(
+  { node, kind }: GuestFacts,
+  { nodes, ownNode }: ClusterState,
+  { shell }: Runtime['ports'],
+): Promise<QueryResult<string | undefined>> {
+  const host = buildNodeConnectionTarget(nodes.find(({ name }) => name === node) ?? { name: node }, ownNode);
+  return kind === 'lxc' ? tryQuery({ shell, host }, excludedPathsQuery) : Promise.resolve(knownValue(undefined));
 }

@@ -4,6 +4,7 @@ import { optionalFileQuery, type Query } from '../../../clients/core/query.ts';
 import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 
 const notesPrefix = 'before the updates of proxroll run ';
 /** Release 0.6.0 wrote no suffix and set no protection. */
@@ -14,7 +15,7 @@ function formatNotes(run: string): string {
 }
 
 /**
- * Every option that `/etc/vzdump.conf` could turn against the user is given. Without `keep-all`, vzdump would apply the storage's retention,
+ * These options override what `/etc/vzdump.conf` could turn against the user. Without `keep-all`, vzdump would apply the storage's retention,
  * and this backup could push out an older one. The administrator's own job would do the same, but it ignores protected backups.
  * `--lockwait` only matters if another backup starts at the same moment.
  */
@@ -96,3 +97,9 @@ export const temporaryFolderQuery: Query<string | undefined> = optionalFileQuery
   undefined,
   (text) => /^tmpdir:[ \t]*(\/.*)/m.exec(text)?.[1]?.trimEnd(),
 );
+
+/** Reads `exclude-path` as it is written. No option overrides it: vzdump adds it to every backup of a container. */
+export const excludedPathsQuery: Query<string | undefined> = optionalFileQuery(temporaryFolderQuery.command, undefined, (text) => {
+  const values = text.split('\n').flatMap((line) => /^exclude-path:(.+)/.exec(line.trim())?.[1]?.trim() ?? []);
+  return values.length === 0 ? undefined : toSingleLine(values.join(' '), 300);
+});

@@ -1,4 +1,4 @@
-/** Warns if a plan's backups may not fit, or if earlier copies are in their way. */
+/** Warns if a plan's backups may not fit or be incomplete, or if earlier copies are in their way. */
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
@@ -14,13 +14,14 @@ import type { Finding } from '../../../model/run/finding.ts';
 import { formatBytes, mib } from '../../../model/text/format.ts';
 import { queryBackups } from './plan-backup.ts';
 import { checkTemporarySpace } from './temporary-space.ts';
+import { listExclusionWarnings } from './exclusion-warnings.ts';
 
 interface BackupTarget {
   readonly row: StorageFacts;
   readonly guests: readonly GuestFacts[];
 }
 
-export async function listBackupSpaceWarnings(
+export async function listBackupWarnings(
   plan: Plan,
   cluster: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
@@ -29,7 +30,7 @@ export async function listBackupSpaceWarnings(
     checkTarget(target, cluster, runtime),
     checkTemporaryCopies(target, cluster, runtime),
   ]);
-  return (await Promise.all([...checks, checkPileUps(plan, cluster, runtime)])).flat();
+  return (await Promise.all([...checks, checkPileUps(plan, cluster, runtime), listExclusionWarnings(plan, cluster, runtime)])).flat();
 }
 
 /** The guest stays in the plan, because its turn first looks whether the copy can go by now. */

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { app, FailingSite } from '../../lasting-failures/site.ts';
+
+const vzdumpConf = '#exclude-path: PATHLIST\nexclude-path: /var/lib/docker "/srv/my films"\n exclude-path:*.iso\n';
+
+test('the plan and the restore advice name what vzdump.conf excludes, and an approval stays valid', async () => {
+  const site = await FailingSite.create([{ pending: [app] }], 'backup: usb', ['app=4']);
+  const readDigest = async (): Promise<string> => /"digest": ?"(\w+)"/.exec(await site.print('plan', '--json'))?.[1] ?? assert.fail();
+  const digest = await readDigest();
+  site.program.world.node('pve1').files.set('/etc/vzdump.conf', vzdumpConf);
+  assert.match(await site.print('plan'), /not in the backup: \/var\/lib\/docker "\/srv\/my films" \*\.iso \(vzdump\.conf\)/);
+  assert.equal(await readDigest(), digest);
+  await site.passNights(1);
+  assert.match(await site.print('status'), /the backup lacks \/var\/lib\/docker/);
+});
+
+for (const [snapshot, conf, job, expected] of [
+  [false, '', { excludesPaths: true }, 'its backup job'],
+  [false, vzdumpConf, {}, '/etc/vzdump.conf on pve1'],
+  [false, '', {}, undefined],
+  [true, vzdumpConf, { excludesPaths: true }, undefined],
+] as const)
+  test(`with backups.newest and snapshot: ${snapshot}, the plan warns of exclusions in ${expected ?? 'nothing'}`, async () => {
+    const site = await FailingSite.create([{ pending: [app] }], `snapshot: ${snapshot}`, [], 'backups.newest: 2d');
+    const { world, clock } = site.program;
+    const firstMs = clock.now() + 60_000;
+    world.node('pve1').files.set('/etc/vzdump.conf', conf);
+    world.backupJobs.add({ storage: 'usb', findNextStartMs: (atMs) => (atMs < firstMs ? firstMs : firstMs + 86_400_000), ...job });
+    await clock.pass(3_600_000);
+    assert.equal(/exclude-path is set in (its backup job|\S+ on pve1)/.exec(await site.print('plan'))?.[1], expected);
+  });
