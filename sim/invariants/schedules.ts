@@ -88,18 +88,23 @@ function findLostStart(runs: readonly Run[], history: RunHistory): string | unde
     const last = journal.filter((entry) => entry.atMs <= atMs && entry.event.type.startsWith('run.')).at(-1);
     return last?.event.type === 'run.began' || last?.event.type === 'run.resumed';
   };
+  // After an error, the next process that works must run the start or report it.
+  const hasOnlyFailedSince = (atMs: number): boolean => {
+    const later = processes.filter((process) => process.atMs >= atMs);
+    return (later[0]?.atMs ?? Infinity) < atMs + 1_000 && later.every(({ hasFailed }) => hasFailed === true);
+  };
   const lost = timerStarts.find(
     ({ schedule, atMs, hasFired }) =>
       finished &&
       (hasFired || isRunActive(atMs)) &&
       (schedule === 'default' || findWrittenSchedule(processes.at(-1)?.config, schedule) !== undefined) &&
-      !processes.some((process) => process.hasFailed === true && process.atMs >= atMs && process.atMs < atMs + 1_000) &&
+      !hasOnlyFailedSince(atMs) &&
       listTurnsMs(schedule, runs, history).every((turnMs) => turnMs < atMs),
   );
   return lost && `schedule ${lost.schedule} was due at ${new Date(lost.atMs).toISOString()}, but never got its turn`;
 }
 
-/** A run that was refused or postponed, or has skipped a node for an obstacle, has not used up its start. */
+/** A run that leaves work due has not used up its start. */
 function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | undefined {
   if (timerStarts === undefined) return undefined;
   const counts = new Map<string, number>();
@@ -107,15 +112,33 @@ function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | unde
     if (event.type !== 'run.began' || event.trigger !== 'timer') continue;
     const name = event.schedule?.name ?? 'default';
     const count = (counts.get(name) ?? 0) + 1;
-    if (!journal.some((entry) => entry.run === event.run && leavesWork(entry.event))) counts.set(name, count);
+    if (!leavesWork(journal.flatMap((entry) => (entry.run === event.run ? entry.event : [])))) counts.set(name, count);
     if (count > timerStarts.filter((start) => start.schedule === name && start.atMs <= atMs).length)
       return `the timer began run ${event.run} for schedule ${name}, which was not due`;
   }
   return undefined;
 }
 
-function leavesWork(event: TimedJournalEvent['event']): boolean {
-  return isEndWithoutPerson(event) || (event.type === 'warned' && event.limit !== undefined && event.limit.isLasting !== true);
+/** A run leaves work if it was refused or postponed, has skipped a node or approved work for an obstacle, or has met an outage. */
+function leavesWork(events: readonly TimedJournalEvent['event'][]): boolean {
+  if (events.some(isEndWithoutPerson)) return true;
+  if (events.some(({ type }) => type === 'run.abandoned')) return false;
+  const listSteps = (type: 'step.started' | 'step.done', kind: string): readonly string[] =>
+    events.flatMap((event) =>
+      (event.type === 'step.started' || event.type === 'step.done') && event.type === type && event.step.endsWith(`/${kind}`)
+        ? event.step
+        : [],
+    );
+  const skipped = events.flatMap((event) => (event.type === 'plan.made' ? event.plan.skippedMachines : []));
+  const hasRefreshed = listSteps('step.done', 'refresh').length > 0 || listSteps('step.started', 'refresh').length === 0;
+  return (
+    events.some((event) => event.type === 'warned' && event.limit !== undefined && event.limit.isLasting !== true) ||
+    skipped.some(
+      ({ subject, hasApprovedWork, isReserved }) => hasApprovedWork === true || (isReserved === true && !/^(vm|ct) /.test(subject)),
+    ) ||
+    !hasRefreshed ||
+    listSteps('step.started', 'fetch').some((step) => !step.startsWith('pve/') && !listSteps('step.done', 'fetch').includes(step))
+  );
 }
 
 function isEndWithoutPerson(event: TimedJournalEvent['event']): boolean {

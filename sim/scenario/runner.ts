@@ -261,7 +261,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     main: async (ports) => {
       // The agent does not restart after its run has finished, because the boot unit finds no `unfinished` file
       // (systemd/proxroll-resume.service).
-      if (timer !== undefined && !isTimerNext && !hasUnfinishedRun() && !agent.disk.files.has(resumeMarkerPath))
+      const beginsDrain = scenario.drain !== undefined && processes.length === 0;
+      if (timer !== undefined && !isTimerNext && !beginsDrain && !hasUnfinishedRun() && !agent.disk.files.has(resumeMarkerPath))
         return { kind: 'finished' };
       const entries = timer === undefined ? journal.slice(week.journalLength) : [];
       const hasFinished = entries.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished');

@@ -31,12 +31,16 @@ export class ScheduleTimer {
   readonly hooks: ShellHooks = {
     before: ({ commands: [command] }) =>
       command?.argv.join(' ').startsWith('systemctl show proxroll.timer') === true
-        ? { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\n', stderr: '' }] }
+        ? {
+            do: 'answer',
+            answers: [{ exitCode: 0, stdout: `ActiveState=active\nActiveEnterTimestamp=@${this.#getActiveSinceS()}\n`, stderr: '' }],
+          }
         : undefined,
   };
   readonly #options: ScheduleTimerOptions;
   #isQueueTimerActive = false;
   #wakeAtMs = Infinity;
+  #appliedAtMs = 0;
   #listed: { readonly config: unknown; readonly minutes: ReadonlyMap<string, ReadonlySet<number>> } | undefined;
 
   constructor(options: ScheduleTimerOptions) {
@@ -65,6 +69,12 @@ export class ScheduleTimer {
   onScheduleApplied(): void {
     const { files } = this.#options.agent.disk;
     if (files.has(wakeTimePath) && !files.has('unfinished')) this.#startQueueTimer();
+  }
+
+  /** The timer is restarted by a boot and by new times. */
+  #getActiveSinceS(): number {
+    const { world, agent } = this.#options;
+    return Math.floor(Math.max(this.#appliedAtMs, world.node(agent.ownNode).bootedAtMs) / 1000);
   }
 
   #startQueueTimer(): void {
@@ -99,6 +109,7 @@ export class ScheduleTimer {
     const entries = Object.entries({ default: { schedule }, ...schedules }).map(
       ([name, entry]) => [name, new Set(parseSchedule(entry.schedule).flatMap((start) => listWallClockStarts(start, nowMs)))] as const,
     );
+    this.#appliedAtMs = nowMs + this.#options.agent.clockAheadMs;
     this.#listed = { config, minutes: new Map(entries) };
     return this.#listed.minutes;
   }

@@ -425,6 +425,26 @@ config: { guests: { patch: { 120: { name: shop, snapshot: true, update: update-s
   },
   {
     invariant: 44,
+    bug: 'a snapshot is left for the next run although Proxmox VE has not refused to delete it',
+    scenario: `world: three-nodes
+due: []
+guests: { 120: { kind: lxc, name: mail, on: pve3, inside: { pending: [{ name: nano, from: 8.4-1, to: 8.4-2 }] } } }
+config: { guests: { patch: { 120: { name: mail, snapshot: true } } } }`,
+    ports: (real) => {
+      // The deletion never reaches the snapshot, and its error is taken for a refusal.
+      const misdirected = withShell(real, (host, command, inner) =>
+        inner.run(
+          host,
+          command.argv.includes('delsnapshot') ? { ...command, argv: [command.argv[0], ...command.argv.slice(1, -1), 'other'] } : command,
+        ),
+      );
+      return withRewrittenOutput(misdirected, (_command, { stdout }) =>
+        stdout.replaceAll('does not exist', "needed by replication job '120-0' - run replication first"),
+      );
+    },
+  },
+  {
+    invariant: 44,
     bug: 'a snapshot that has failed is taken to have left nothing',
     scenario: `world: three-nodes
 due: []

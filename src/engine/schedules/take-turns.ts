@@ -107,6 +107,8 @@ export async function takeScheduleTurn(
       };
     }
     case 'not-due':
+      // A timer that has fired too late is explained by the start that was missed.
+      if (missed.some(({ isFinal }) => isFinal !== true)) return 'not-due';
       return due.length > 0 || (await isRequestedStart(runtime, stored)) ? 'not-due' : { refusal: describeUnmatchedStart(clock.now()) };
   }
 }

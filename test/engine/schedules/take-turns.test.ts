@@ -325,3 +325,10 @@ for (const [addedAt, waiting] of [
     assert.deepEqual(await service.clock.drive(requestNextScheduleTurn(service.runtime, new AbortController().signal, config)), waiting);
     assert.equal(service.files.has('next-schedule'), waiting.length > 0);
   });
+
+test('a timer that fires too late is reported once, as the missed start of its schedule', async () => {
+  const service = new Service(named, `ActiveState=active\nRandomizedDelayUSec=0\nActiveEnterTimestamp=@${at('03:00') / 1000}\n`).withQueue(
+    '04:00',
+  );
+  assert.deepEqual([await service.start('05:50'), service.missed], ['not-due', ['guests: proxroll.timer did not start the service']]);
+});
