@@ -31,7 +31,7 @@ import { isConnectedToJournald } from './logging/journald.ts';
 import { createLogger, type Logger } from './logging/logger.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import type { Clock } from './ports/clock.ts';
-import { buildNodeDownAlertCurlConfig } from './notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig, bundleReceiverCertificates } from './notifications/delivery.ts';
 import type { Runtime } from './engine/runtime.ts';
 import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
@@ -113,7 +113,10 @@ export async function connect(
     onBug: createUnexpectedErrorLogger(log),
     ...(loaded.receivers.length === 0
       ? {}
-      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(loaded.receivers, state, peer, waitedMs) }),
+      : {
+          buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(loaded.receivers, state, peer, waitedMs),
+          receiverCertificates: bundleReceiverCertificates(loaded.receivers),
+        }),
   };
   return createCliActions(runtime, {
     globals,

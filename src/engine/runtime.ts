@@ -67,6 +67,8 @@ export interface Runtime {
    * notification receivers are configured.
    */
   readonly buildRebootAlert?: (state: RunState, peer: string, waitedMs: number) => string | undefined;
+  /** The CA certificates that this alert needs, in PEM format. */
+  readonly receiverCertificates?: string | undefined;
 }
 
 /** Returns a copy of the runtime in which nothing is installed, and every node reboots once unless it has its own `reboot: never`. */

@@ -18,6 +18,7 @@ import { MailError, type Mailer, type MailTransport } from '../ports/mail.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { buildNodeDownNotification } from './run-messages.ts';
 import { buildEmail } from './email.ts';
+import { getRebootAlertCaPath } from '../clients/linux/unit-names.ts';
 
 export interface NotificationTransports {
   readonly http: HttpClient;
@@ -178,8 +179,7 @@ function describeMailFailure(receiver: NotificationReceiver, { kind, message }: 
 /**
  * Builds the curl configuration with which a peer node sends an alert if the node that runs proxroll does not come back from its reboot.
  *
- * Receivers that use sendmail are omitted, because the script on the peer node sends those e-mails without curl. Receivers with a custom CA
- * file are omitted, because the peer does not have that file.
+ * Receivers that use sendmail are omitted, because the script on the peer node sends those e-mails without curl.
  *
  * @returns The file's contents including secrets, or `undefined` if no receiver remains.
  */
@@ -194,12 +194,18 @@ export function buildNodeDownAlertCurlConfig(
     receivers
       .filter((receiver) => receiverAcceptsMessage(receiver, message))
       .flatMap((receiver): readonly CurlNotification[] => {
-        if (receiver.kind !== 'mail') {
-          const request = buildNotificationRequest(receiver, message);
-          return request.trusts === undefined ? [{ request }] : [];
-        }
+        if (receiver.kind !== 'mail') return [{ request: buildNotificationRequest(receiver, message) }];
         const { smtp } = receiver;
-        return smtp === undefined || smtp.trusts !== undefined ? [] : [{ mail: { ...receiver, smtp }, message }];
+        return smtp === undefined ? [] : [{ mail: { ...receiver, smtp }, message }];
       }),
+    getRebootAlertCaPath(state.run),
   );
+}
+
+/** Joins the certificates of the receivers' CA files. Anything else in those files is left out, because the peer's copy is not secret. */
+export function bundleReceiverCertificates(receivers: readonly NotificationReceiver[]): string | undefined {
+  const certificates = receivers
+    .flatMap((receiver) => (receiver.kind === 'mail' ? receiver.smtp?.trusts : 'trusts' in receiver ? receiver.trusts : undefined) ?? [])
+    .flatMap((text) => text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []);
+  return certificates.length === 0 ? undefined : `${[...new Set(certificates)].join('\n')}\n`;
 }

@@ -44,6 +44,7 @@ export interface HarnessOptions {
   /** True if the run holds the cluster lock, which the checks before a node require. */
   readonly holdsClusterLock?: boolean;
   readonly buildRebootAlert?: NonNullable<Runtime['buildRebootAlert']>;
+  readonly receiverCertificates?: string;
 }
 
 export interface TestStepOptions extends Partial<Omit<MachineStepHandler, 'traits'>> {
@@ -110,6 +111,7 @@ export class EngineHarness {
     nodes,
     later = patchRunStages.later,
     buildRebootAlert,
+    receiverCertificates,
   }: HarnessOptions) {
     const { world, clock } = createTestWorld(spec);
     this.world = world;
@@ -143,7 +145,7 @@ export class EngineHarness {
       config: configSchema.parse(config),
       stages: { nodes: { ...patchRunStages.nodes, ...nodes }, later: [...later, testStage] },
       version: 'test',
-      ...omitUndefined({ buildRebootAlert }),
+      ...omitUndefined({ buildRebootAlert, receiverCertificates }),
       onBug: (machine, error) => void this.bugs.push({ machine, error }),
     };
   }

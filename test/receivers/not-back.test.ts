@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
-import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
+import { buildNodeDownAlertCurlConfig, bundleReceiverCertificates } from '../../src/notifications/delivery.ts';
 import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { createSelfSignedCertificate } from '../builders/certificate.ts';
 import { missing } from '../monitoring/programs.ts';
@@ -97,6 +97,19 @@ test('notifies the other receivers when one rejects the message', { skip: missin
   await curl(config ?? '');
   assert.equal(ntfy.kept.length, 1);
   await Promise.all([gone.close(), there.close()]);
+});
+
+test('reaches a server whose certificate is in ca_file, and passes on no key from that file', { skip: missing('curl') }, async () => {
+  const certificate = createSelfSignedCertificate();
+  const smtp = await smtpService({ tls: 'implicit', certificate });
+  const server = { host: '127.0.0.1', port: smtp.port, tls: 'implicit', trusts: `${certificate.key}${certificate.cert}` } as const;
+  const receivers: readonly NotificationReceiver[] = [{ ...base, name: 'office', kind: 'mail', to: ['admin@example.org'], smtp: server }];
+  const [bundle = '', file] = [bundleReceiverCertificates(receivers), join(folder, 'ca')];
+  writeFileSync(file, bundle);
+  const config = buildNodeDownAlertCurlConfig(receivers, toRunState(untilReboot), 'pve2', waitedMs) ?? '';
+  const { said } = await curl(config.replace(/\/run\/proxroll-guard-[\w-]+-ca/, file));
+  await smtp.close();
+  assert.deepEqual([said, smtp.letters.length, bundle], ['', 1, certificate.cert]);
 });
 
 test('writes no file when there are no receivers', () => {

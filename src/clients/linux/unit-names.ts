@@ -30,6 +30,11 @@ export const rebootUnitName = unitNameBuilder('reboot');
  */
 export const rebootTimeoutAlertUnitName = unitNameBuilder('guard');
 
+/** Returns where a peer keeps the CA certificates for that alert. */
+export function getRebootAlertCaPath(run: string): string {
+  return `/run/${rebootTimeoutAlertUnitName(run)}-ca`;
+}
+
 export function exporterUnitName(kind: string, run: string): string {
   return unitNameBuilder(`exporter-${kind}`)(run);
 }

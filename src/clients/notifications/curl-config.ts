@@ -22,10 +22,21 @@ const commonOptions = [
   formatOption('output', '/dev/null'),
 ];
 
-/** Builds a curl config file that sends the notifications, or returns `undefined` if there are none. */
-export function buildCurlConfig(notifications: readonly CurlNotification[]): string | undefined {
+/**
+ * Builds a curl config file that sends the notifications, or returns `undefined` if there are none.
+ *
+ * @param caPath - The file with the certificates for the receivers that have their own CA.
+ */
+export function buildCurlConfig(notifications: readonly CurlNotification[], caPath: string): string | undefined {
   if (notifications.length === 0) return undefined;
-  return `${notifications.map((notification) => [...commonOptions, ...('request' in notification ? buildHttpOptions(notification.request) : buildMailOptions(notification.mail, notification.message))].join('\n')).join('\nnext\n')}\n`;
+  const transfers = notifications.map((notification) => {
+    const [{ trusts }, options] =
+      'request' in notification
+        ? [notification.request, buildHttpOptions(notification.request)]
+        : [notification.mail.smtp, buildMailOptions(notification.mail, notification.message)];
+    return [...commonOptions, ...(trusts === undefined ? [] : [formatOption('cacert', caPath)]), ...options].join('\n');
+  });
+  return `${transfers.join('\nnext\n')}\n`;
 }
 
 function buildHttpOptions({ method, url, headers = {}, body }: HttpRequest): readonly string[] {

@@ -12,7 +12,7 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { cephBaseArgv } from './ceph/command.ts';
-import { rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
+import { getRebootAlertCaPath, rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
 
 export interface RebootAlertTimerSettings {
   readonly run: string;
@@ -67,7 +67,15 @@ function getMessagesPath(run: string): string {
  *
  * @throws CommandFailedError, ShellError
  */
-export async function writeRebootAlertNotifications(target: HostShell, run: string, text: string): Promise<void> {
+export async function writeRebootAlertNotifications(target: HostShell, run: string, text: string, certificates?: string): Promise<void> {
+  if (certificates !== undefined) {
+    // curl opens this file itself, as the user `nobody`.
+    await runCommandOrThrow(
+      target,
+      mutatingCommand(commandTimeoutsMs.file, 'install', '-m', '644', '/dev/null', getRebootAlertCaPath(run)),
+    );
+    await runCommandOrThrow(target, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', getRebootAlertCaPath(run)), stdin: certificates });
+  }
   await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'install', '-m', '600', '/dev/null', getMessagesPath(run)));
   await runCommandOrThrow(target, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', getMessagesPath(run)), stdin: text });
 }
@@ -77,8 +85,9 @@ export async function writeRebootAlertNotifications(target: HostShell, run: stri
  *
  * @throws CommandFailedError, ShellError
  */
-export async function removeRebootAlertNotifications(target: HostShell, run: string): Promise<void> {
-  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', getMessagesPath(run)));
+export async function removeRebootAlertNotifications(target: HostShell, run: string, hasCertificates = false): Promise<void> {
+  const paths = [getMessagesPath(run), ...(hasCertificates ? [getRebootAlertCaPath(run)] : [])];
+  await runCommandOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...paths));
 }
 
 function buildStartGuardCommand(

@@ -97,7 +97,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
   // The notification file is removed if the journal says that it was written, even if notifications are no longer configured.
   // Journals of older releases lack that flag, so the file is also removed whenever notifications are configured.
   if (change.hasMessages === true || context.runtime.buildRebootAlert !== undefined)
-    await removeRebootAlertNotifications(shell, context.state().run);
+    await removeRebootAlertNotifications(shell, context.state().run, context.runtime.receiverCertificates !== undefined);
   await context.record({ type: 'change.reverted', change, ...(wasWaiting ? {} : { mayHaveAlerted: true }) });
 }
 
@@ -107,7 +107,7 @@ async function removeGuard(change: GuardChange, context: RunContext): Promise<vo
  */
 async function storeAlertMessages(peer: string, messages: string, context: RunContext): Promise<void> {
   try {
-    await writeRebootAlertNotifications(getHostShell(context, peer), context.state().run, messages);
+    await writeRebootAlertNotifications(getHostShell(context, peer), context.state().run, messages, context.runtime.receiverCertificates);
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
     await context.record({

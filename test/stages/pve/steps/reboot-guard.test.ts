@@ -71,6 +71,14 @@ test('stores the notifications on each peer, and removes them with the timers', 
   assert.equal(harness.context.state().mayHaveAlerted, undefined);
 });
 
+test("stores the receivers' CA certificates where curl can read them without root, and removes them", async () => {
+  const harness = await EngineHarness.create({ ...withMessages, receiverCertificates: 'PEM' });
+  await arm(harness);
+  assert.deepEqual([harness.world.node('pve3').files.get(`/run/${unit}-ca`), harness.countCommands(/install -m 644 .*-ca$/)], ['PEM', 2]);
+  await disarm(harness);
+  assert.equal(harness.world.node('pve3').files.has(`/run/${unit}-ca`), false);
+});
+
 for (const [when, options, flag, removals] of [
   ['the journal says that it was written', {}, { hasMessages: true }, 1],
   ['notifications are configured', withMessages, {}, 1],
