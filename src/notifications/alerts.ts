@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { notificationKinds, notificationSeverities } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { isWorsening } from '../model/records/machine-record.ts';
+import { isWorsening, type ProblemKind } from '../model/records/machine-record.ts';
 import { problemLabels, type MachineProblem } from '../model/records/open-problems.ts';
 import type { AdviceStep } from '../model/text/advice-steps.ts';
 
@@ -36,7 +36,11 @@ const alertSchema = z.object({
 export const alertStateSchema = z.object({ alerts: z.array(alertSchema).readonly(), remindedAtMs: z.number().optional() });
 
 /** The advice is never read from the stored state, because it may be out of date. */
-export type Alert = Readonly<z.infer<typeof alertSchema>> & { readonly steps?: readonly AdviceStep[] };
+export type Alert = Readonly<z.infer<typeof alertSchema>> & {
+  readonly steps?: readonly AdviceStep[];
+  /** True if its beginning is no news, because it only follows from another alert. */
+  readonly isConsequence?: true;
+};
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 
 export interface AlertObservation {
@@ -84,7 +88,7 @@ export function compareAlerts(
     (source === 'machine' ? begun : current).some((other) => other.source === source && other.subject === subject);
   const excluded = new Set(current.flatMap((alert) => (isWatched(alert) ? [] : alert.subject)));
   return {
-    begun,
+    begun: begun.filter(({ isConsequence }) => isConsequence !== true),
     ended: unseen.filter(
       (alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject),
     ),
@@ -120,6 +124,7 @@ export function listMachineAlerts(problems: readonly MachineProblem[]): readonly
     .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched }): Alert => ({
       source: 'machine',
       ...omitUndefined({ run, isUnwatched }),
+      ...(followsFailedUpgrade(machine, kind, problems) ? { isConsequence: true } : {}),
       subject: machine,
       key: `${vmid ?? machine}/${kind}`,
       label: problemLabels[kind],
@@ -131,4 +136,11 @@ export function listMachineAlerts(problems: readonly MachineProblem[]): readonly
         severity: kind === 'damage' || kind === 'worse' || kind === 'failure' ? 'error' : 'warning',
       },
     }));
+}
+
+/** A failed package script leaves dpkg unfinished, and later runs skip the machine for that. A service that is down is still news. */
+function followsFailedUpgrade(machine: string, kind: ProblemKind, problems: readonly MachineProblem[]): boolean {
+  const [failure, damage] = ['failure', 'damage'].map((wanted) => problems.find((one) => one.machine === machine && one.kind === wanted));
+  if (failure === undefined || damage === undefined || failure.run !== damage.run) return false;
+  return kind === 'unpatched' || (kind === 'damage' && damage.isOnlyHalfInstalled === true);
 }

@@ -175,3 +175,30 @@ test('a guest that misses its backup storage while a node is known to be off wai
   await refresh(9);
   assert.match(listSubjects()[1] ?? '', /^still open: 2 problems of ct 111.* and ct 110 \(wiki\)$/);
 });
+
+test('a tag that loses its last guest is an open problem of its schedule, unlike one that never had any', async () => {
+  const { program, passNight, listSubjects } = await createSite(
+    { guests: { 110: buildContainer('wiki'), 111: buildContainer('shop', {}, { tags: ['web'] }) } },
+    'guests.patch: { type:ct: true }\nschedules: { nightly: { schedule: daily 03:00, targets: [wiki, tag:web, pool:future] } }',
+  );
+  await passNight(2);
+  Object.assign(program.world.guest(111), { tags: [] }).applyPendingConfig();
+  for (const day of [3, 4, 5]) await passNight(day);
+  Object.assign(program.world.guest(111), { tags: ['web'] }).applyPendingConfig();
+  await passNight(6);
+  assert.deepEqual(listSubjects(), [
+    'target tag:web not patched: no guest matches the target tag:web',
+    'resolved: target tag:web, not patched',
+  ]);
+});
+
+test('a failing package script is one error', async () => {
+  const { passNight, refresh, listSubjects } = await createSite(
+    { guests: { 110: buildContainer('wiki', { pending: [securityFix], failing: [securityFix.name] }) } },
+    `${nightly}\nguests.patch: { wiki: true }`,
+  );
+  await passNight(2);
+  await refresh(2);
+  await passNight(3);
+  assert.deepEqual(listSubjects(), ['ct 110 (wiki) failed (only type:ct)']);
+});

@@ -29,6 +29,7 @@ import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
 import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval-coverage.ts';
+import { readUsedTargets } from '../../engine/targets/used-targets.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -138,7 +139,7 @@ export async function discoverClusterAndBuildPlan(
       'use either --node or --stage, but not both',
     );
   if (targets.length === 0) return checkAndPlan(withRebootsOfNamedNodes(runtime, nodes), initialState, nodes, onRefresh);
-  const limited = applyTargets(runtime, targets, nodes, initialState);
+  const limited = applyTargets(runtime, targets, nodes, initialState, await readUsedTargets(runtime));
   if ('headline' in limited) throw new CommandRefusedError(limited.headline, limited.evidence, limited.advice);
   return checkAndPlan(limited, initialState, limited.targets.nodes, onRefresh);
 }

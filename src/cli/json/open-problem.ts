@@ -18,6 +18,7 @@ export const openProblem = object<MachineProblem>({
   steps: [list(adviceStep), 'What to do, with the best step first. Later steps may be alternatives, and may discard data.'],
   remedy: [optional(text), 'The steps as one line.'],
   isUnconfirmed: [flag, 'True if a failed upgrade may have damaged the machine, which has not been inspected since.'],
+  isOnlyHalfInstalled: [flag, 'True if the only damage is that some packages are not fully installed.'],
   isUnwatched: [flag, 'True if the machine is excluded from patching, and therefore no longer inspected.'],
   sinceMs: [number, 'When the problem began.'],
   run: [optional(text), 'The run that the summary comes from.'],

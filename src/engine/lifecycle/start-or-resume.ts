@@ -29,6 +29,7 @@ import type { RollbackHandover } from '../../model/run/handover.ts';
 import type { RollbackRequest } from '../../model/run/rollback.ts';
 import { withKernelPolicy } from '../planning/kernel-policy.ts';
 import { applyTargets, limitRuntimeToTargets } from '../targets/limit-runtime.ts';
+import { readUsedTargets } from '../targets/used-targets.ts';
 import { readApprovedTargets } from '../planning/approval.ts';
 import { beginRun } from './begin-run.ts';
 import { resumeRun } from './resume-run.ts';
@@ -174,7 +175,13 @@ async function beginPatchRun(runtime: Runtime, options: RunOptions): Promise<Run
   const approved = options.trigger.kind === 'timer' ? await readApprovedTargets(runtime.ports.store, runtime.config) : undefined;
   const targets = runtime.config.runSchedule?.targets ?? options.targets ?? approved ?? [];
   if (targets.length === 0) return beginRun(withRebootsOfNamedNodes(runtime, options.only), options);
-  const limited = applyTargets(runtime, targets, options.only, await runtime.stages.nodes.discover(runtime));
+  const limited = applyTargets(
+    runtime,
+    targets,
+    options.only,
+    await runtime.stages.nodes.discover(runtime),
+    await readUsedTargets(runtime),
+  );
   if (!('headline' in limited)) return beginRun(limited, { ...options, only: limited.targets.nodes });
   const advice = targets === approved ? 'this target is part of the approved plan; approve a new plan: proxroll approve' : limited.advice;
   return refuseStart({ check: 'config-names', severity: 'blocker', subject: 'cluster', ...limited, advice }, options);

@@ -23,6 +23,7 @@ export function applyTargets(
   words: readonly string[],
   nodes: readonly string[],
   cluster: Pick<ClusterState, 'nodes' | 'guests' | 'namedGuests'>,
+  usedTargets: readonly string[] = [],
 ): TargetedRuntime | TargetProblem {
   const { config, stages, onlyStages, renew } = runtime;
   const resolve = config.runSchedule === undefined ? resolveTargets : resolveScheduleTargets;
@@ -31,6 +32,7 @@ export function applyTargets(
     nodes: cluster.nodes.map(({ name }) => name),
     guests: cluster.guests,
     namedGuests: cluster.namedGuests,
+    usedTargets,
     stages: listStageNames(stages).map(formatStageName),
   });
   if ('headline' in targets)

@@ -27,6 +27,8 @@ export interface TargetCandidates {
   readonly nodes: readonly string[];
   readonly guests: QueryResult<readonly TargetGuest[]>;
   readonly namedGuests?: readonly NamedGuest[] | undefined;
+  /** A tag or pool among these has had guests, so it is a fault if it has none now. */
+  readonly usedTargets?: readonly string[];
   /** The names of the stages, which users may mistake for targets. */
   readonly stages: readonly string[];
 }
@@ -84,6 +86,7 @@ export function isEmptyGroup(target: string, candidates: TargetCandidates): bool
   const guests = listGuests(candidates).filter(({ template }) => template !== true);
   if (!candidates.guests.known || guests.some((guest) => matchGuestSelector(selector, guest) !== 'no-match')) return false;
   if (selector.kind === 'type') return true;
+  if (candidates.usedTargets?.some((word) => word === target || word === formatGuestSelector(selector)) === true) return false;
   const used = guests.flatMap(({ tags, pool }) => tags.concat(pool ?? []));
   return findClosestMatch(selector.kind === 'tag' ? selector.tag : selector.pool, used) === undefined;
 }

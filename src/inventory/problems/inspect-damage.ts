@@ -31,7 +31,7 @@ export interface DamageInspection {
   readonly removedByRun?: readonly string[];
 }
 
-const halfInstalled = 'some packages are not fully installed';
+export const halfInstalled = 'some packages are not fully installed';
 
 /** @param wasVerifiedSince - Kernel errors and crashes cannot be repaired, so they count only until a later turn has verified the node. */
 export async function listNodeRegressions(node: NodeFacts, wasVerifiedSince: boolean, context: RunContext): Promise<readonly string[]> {

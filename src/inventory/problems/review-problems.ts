@@ -16,7 +16,13 @@ import { listUnpassedTurns, type MachineRecord } from '../../model/records/machi
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
-import { inspectPatchedMachine, listNodeRegressions, listProbeRegressions, type DamageInspection } from './inspect-damage.ts';
+import {
+  halfInstalled,
+  inspectPatchedMachine,
+  listNodeRegressions,
+  listProbeRegressions,
+  type DamageInspection,
+} from './inspect-damage.ts';
 import { recheckNodeObstacle } from './node-obstacles.ts';
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/records/turn-result.ts';
@@ -79,7 +85,15 @@ async function reviewTurn(record: MachineRecord, turn: UnverifiedTurn, cluster: 
   if (regressions.length === 0) return isTooEarly && record.lastTurn?.run !== turn.run ? turn : { ...turn, verdict: 'passed' };
   const text = [...new Set(regressions)].join('; ');
   const evidence = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
-  return { ...turn, verdict: turn.verdict === 'unknown' ? 'broken' : turn.verdict, isUnwatched: false, removedByRun, evidence };
+  const isOnlyHalfInstalled = regressions.every((regression) => regression === halfInstalled) || undefined;
+  return {
+    ...turn,
+    verdict: turn.verdict === 'unknown' ? 'broken' : turn.verdict,
+    isUnwatched: false,
+    removedByRun,
+    evidence,
+    isOnlyHalfInstalled,
+  };
 }
 
 /** Returns `undefined` for a guest that was withdrawn from patching, which may no longer be entered. */

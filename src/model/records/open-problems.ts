@@ -19,6 +19,8 @@ export interface MachineProblem {
   readonly remedy?: string;
   /** True for the possible damage of a failed upgrade, until somebody has inspected the machine. */
   readonly isUnconfirmed?: true;
+  /** True if the damage is no more than dpkg's unfinished work. */
+  readonly isOnlyHalfInstalled?: true;
   /** True if the machine is excluded from patching, so that it is neither inspected nor reminded of. */
   readonly isUnwatched?: true;
   readonly sinceMs: number;
@@ -90,6 +92,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
     remedy: formatAdviceLine(steps) || undefined,
     evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,
+    isOnlyHalfInstalled: faults.every(({ isOnlyHalfInstalled }) => isOnlyHalfInstalled === true) || undefined,
     isUnwatched: faults.every(({ isUnwatched }) => isUnwatched === true) || undefined,
   } as const);
   const summary =

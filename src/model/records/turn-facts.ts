@@ -24,6 +24,8 @@ export const unverifiedTurnSchema = turnFaultSchema.extend({
   isLost: z.literal(true).optional(),
   /** True if the damage showed only after the verification. */
   isLate: z.literal(true).optional(),
+  /** True if the last inspection has found nothing wrong apart from dpkg's unfinished work. */
+  isOnlyHalfInstalled: z.literal(true).optional(),
   evidence: z.string().optional(),
   removedByRun: z.array(z.string()).readonly().optional(),
 });

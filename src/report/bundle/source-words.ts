@@ -83,14 +83,14 @@ boolean boot boot-facts boot-loader boot-partitions boot-space bootable bootable
 bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootstrap borrowed both boundary boundby bpo
 bpo12 break breaks brick bricks bridge bridges briefly bring bringing brings broader broke broken broken-repository
 brokenrepositories bs btime btrfs btrfs-complete btrfs-error-free bug build buildkernelfacts buildrestoreoptions builds built
-built-in bullseye bundle bus busctl buster busy but by byte byte-order bytes c c.utf-8 c_min ca cabling cache cakey calendar
-calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried cancel
-cancel-operation cancellation cancelled cancelrequestederror cannot capacity capture-output card carried carries carry case cat
-catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd ceph-quincy ceph-reef
-ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup change change.made
-change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing chapter character
-characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process chmod choice choose
-chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning cleanly clear
+built-in bullseye bundle bus busctl buster busy but by byte byte-order bytes c c.utf-8 c_min ca cabling cacert cache cakey
+calendar calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried
+cancel cancel-operation cancellation cancelled cancelrequestederror cannot capacity capture-output card carried carries carry case
+cat catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd ceph-quincy
+ceph-reef ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup change
+change.made change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing chapter
+character characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process chmod choice
+choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning cleanly clear
 clear-groups cleared clears client client-authentication client-timeout clients clients-since-snapshot clipboard clock clocks
 clocksynchronised clone close closed closes closing cloud-init cluster cluster-network cluster.fw cluster.held cluster.unready
 cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation collect collection
@@ -387,65 +387,65 @@ firstEntryMs firstSeenAtMs fix fixes flags followsOfflineNode followsUp followsU
 freeze from fromMinute fromMs gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown
 guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork
 hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages
-hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand
-headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot home hook hooks
-hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited
-injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway isCertain isCommandOnly
-isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade
-isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isIn
-isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed
-isNode isObstacle isOnHold isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPlanned isPreparing isPresent
-isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued isReserved isResolved
-isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal
-isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed
-isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning
-kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label
-labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts
-lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial
-leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit lines linkMbit links listed listedAtMs listsFetchedAtMs
-live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac
-machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping
-mappings margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs
-mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method microcode migrationNetwork minSize
-minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode model module modules monitors more
-mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves
-naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsReason needsRestart networkNodes newNetwork
-newer newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nooutHosts notEnrolled
-notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot
-onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin
-osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
-overrides ownNode owner package packageManager packages parent partitions passedKernel passedRunPausedAtMs passes password patched
-patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages
-permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns
-plannedWork plugin policy pool pools port ports postponed precheck precondition present preventsSuccess priorities probes problem
-problems process processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice
-qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs
-rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removals removed replaces
-replacesRejected replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName
-restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer
-resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run
-runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule
-schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served
-server serverLocations serverTasks servers service services set settings settled severity sha256 share shared shares
-shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults
-size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp
-snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start
-startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped
-stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState subject subjects subscribed suite
-summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template
-temporaryChanges text thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart
-title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn
-turns type typeCount uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes
-unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes
-unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
-unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
-updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
-usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
-voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
-watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
-withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
+hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holdsKernel holdsRoot
+home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect
+indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway
+isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart
+isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing
+isIn isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed
+isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOwnReboot isPinnedSelection isPlanned
+isPreparing isPresent isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall isRemainingWork isRequestQueued
+isReserved isResolved isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown isSizedByUsage
+isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown isUnresponsive
+isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin keepsRunning kept
+keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries
+kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy
+lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs lastSuccessMs lastSyncS
+lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit lines linkMbit links
+listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain
+lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches maxProtectedBackups maxWorkers
+mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory memoryBytes metadataPercent method
+microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingFiles missingInLayout missingSinceMs mode
+model module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named
+namedGuests names namesCves naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsReason needsRestart
+networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
+nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices
+oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns
+opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory
+outdatedServices output outstanding overrides ownNode owner package packageManager packages parent partitions passedKernel
+passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses
+peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan
+planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present
+preventsSuccess priorities probes problem problems process processors program protectedGuests provenBootId proxies proxlb
+proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks
+readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons
+rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes
+refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays
+remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated repositories request
+requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits
+restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo
+roomBytes root routes row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached
+runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS
+selections selector selectors sentTo seq series served server serverLocations serverTasks servers service services set settings
+settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent
+silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines
+skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs
+staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status
+stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState
+subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
+takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
+timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
+trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
+unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
+unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
+unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
+unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
+uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions
+vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
+waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
+whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
