@@ -30,6 +30,7 @@ export function listNoise(seen: Observations): readonly Occurrence[] {
     const isReminder =
       seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) || lacksApproval(seen, atMs);
     if (reason !== undefined) used.add(reason);
+    else if (namesFurtherMachine(message, seen)) continue;
     else if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
     else noise.push({ atMs, text: `${kind}, ${severity}: ${subject}` });
   }
@@ -62,6 +63,16 @@ function listConditionReasons(message: ReceivedMessage, { conditions }: Observat
     const key = condition.machine === allMachines ? `${index} ${schedule}` : `${index}`;
     const hasEnded = isResolution && atMs >= condition.untilMs && atMs < condition.untilMs + resolutionMs;
     return [...(hasEnded ? [`end ${key}`] : []), ...(holdsAt(condition, atMs, noticeBeginningMs) ? [`beginning ${key}`] : [])];
+  });
+}
+
+/** An obstacle of several machines becomes a problem of each only when that machine has an update, which is news. */
+function namesFurtherMachine({ subject, writtenAtMs: atMs }: ReceivedMessage, { conditions, messages }: Observations): boolean {
+  return conditions.some((condition) => {
+    if (!holdsAt(condition, atMs)) return false;
+    const earlier = messages.filter((one) => one.severity !== 'info' && one.writtenAtMs >= condition.fromMs && one.writtenAtMs < atMs);
+    const isNew = (name: string): boolean => subject.startsWith(name) && earlier.every(({ text }) => !text.includes(name));
+    return condition.preventsUpdate?.some(isNew) === true;
   });
 }
 

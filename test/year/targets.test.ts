@@ -64,6 +64,14 @@ test('allows the result of a run that changes something, but neither its repetit
   ]);
 });
 
+test('allows one message for each further machine that an obstacle keeps unpatched', async () => {
+  const misses = await listMisses(({ conditions, messages }) => {
+    conditions.push({ ...buildCondition('obstacle', 0, 17), preventsUpdate: ['ct 110', 'ct 111'] });
+    messages.push(buildMessage(1, 'ct 110'), buildMessage(6, 'ct 111'), buildMessage(8, 'ct 110'), buildMessage(9, 'ct 111'));
+  });
+  assert.deepEqual(misses, ['messages with no change and nothing new: day 9, Sat Apr 04 03:10: finished, warning: ct 111']);
+});
+
 test('allows no failed or skipped backup of the owner', async () => {
   const misses = await listMisses(({ failedBackups }) => void failedBackups.push({ atMs: toInstantMs(1, '03:01'), text: 'ct 110' }));
   assert.deepEqual(misses, ['backups of the owner that failed or were skipped: day 1, Fri Mar 27 03:01: ct 110']);
