@@ -63,17 +63,31 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       begun: changes.begun.filter(isOfMachine),
       ended: changes.ended.filter(isOfMachine),
     });
-  const filter = async (message: NotificationMessage, source: Alert['source'], keys: readonly string[], isDue = false): Messages => {
+  const filter = async (
+    message: NotificationMessage,
+    source: Alert['source'],
+    keys: readonly string[],
+    isDue = false,
+    named: readonly string[] = [],
+  ): Messages => {
     const { schedule = defaultScheduleName } = message;
     const covers = (alert: Alert): boolean => alert.source === source && alert.schedule === schedule;
     const changes = await compare({ current: toAlerts(message, source, keys), covers, reminder: 'unreviewed' });
-    return [...(isDue || changes.begun.some((alert) => alert.source === source) ? [message] : []), ...describe(message, changes)];
+    const begun = changes.begun.filter(
+      ({ subject, run, alarm }) => run !== message.run || alarm.severity === 'error' || !named.includes(subject),
+    );
+    return [
+      ...(isDue || changes.begun.some((alert) => alert.source === source) ? [message] : []),
+      ...describe(message, { ...changes, begun }),
+    ];
   };
   return {
     filterRefusal: filter,
     filterPostponement: (message, state, delivery) => {
       const hasEffects = hasChangedMachine(state) || hasBrokenMachine(state) || state.temporaryChanges.length > 0;
-      return filter(message, 'start', [`postponed/${state.postponed?.code}`], delivery === 'due' || hasEffects);
+      // The message already lists the nodes that stay unpatched.
+      const nodes = state.plan?.nodePlans.map(({ node }) => node);
+      return filter(message, 'start', [`postponed/${state.postponed?.code}`], delivery === 'due' || hasEffects, nodes);
     },
     listProblemMessages: async (origin) => describe(origin, await compare({ current: [], covers: () => false, reminder: 'reviewed' })),
     filterStart: async (message, plan) => {

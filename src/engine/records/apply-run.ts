@@ -16,6 +16,7 @@ import { updatePatchDates } from './patch-dates.ts';
 import { updateFailedDrain } from './failed-drain.ts';
 import { listGuestsLeftStopped, updateIgnoredShutdown } from './ignored-shutdown.ts';
 import { addWorkOfMissedStart } from './missed-start.ts';
+import { addPostponedWork } from './postponed-work.ts';
 
 type RunUpdate = (record: MachineRecord, state: RunState) => MachineRecord;
 
@@ -28,6 +29,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateUnrelatedDamage,
   updateFaults,
   addWorkOfMissedStart,
+  addPostponedWork,
   updateFailedDrain,
   updateIgnoredShutdown,
   updateDoubt,

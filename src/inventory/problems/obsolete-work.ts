@@ -38,11 +38,17 @@ export function endObsoleteWork(
   };
 }
 
-/** The work stays open after an outage of the repositories, but there is nothing left to repair. */
+/** The work stays open after an outage of the repositories, but the error of that time must not be quoted once it has ended. */
 function updateCause(work: UnfinishedWork, row: InventoryRow | undefined, { repositoryFault, outage }: MachineRecord): UnfinishedWork {
   const refresh = row?.lastListRefresh;
   if (work.isRefreshFailure !== true || refresh === undefined || refresh.atMs <= work.sinceMs) return work;
-  if ((refresh.error ?? repositoryFault ?? outage) !== undefined) return work;
+  if (outage !== undefined || (refresh.error !== undefined && work.cause.includes(refresh.error))) return work;
+  if ((refresh.error ?? repositoryFault) !== undefined)
+    return {
+      ...work,
+      cause: 'its package lists could not be refreshed then, and not every repository works yet',
+      advice: repositoryFault?.advice ?? [{ text: 'to see the present error', command: 'proxroll updates --refresh' }],
+    };
   return {
     ...work,
     cause: 'its package lists could not be refreshed then; that has worked since, and its updates wait for the next run',

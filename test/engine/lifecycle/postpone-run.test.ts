@@ -36,6 +36,20 @@ test('after an outage of the whole window, the guests are patched the next night
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
 
+test('an ended outage is not quoted for a node that also has a broken repository', async () => {
+  const { world, until, type } = await installUnattended({ nodes: { pve1: { newKernel } } });
+  const { apt, repositories } = world.node('pve1');
+  repositories.push({ uri: 'https://apt.example.org/', suite: 'stable', component: 'main' });
+  setInternet(world, 'down');
+  await until(10);
+  setInternet(world, 'up');
+  apt.brokenRepositories.set('https://apt.example.org/', 'The following signatures were invalid: EXPKEYSIG 0123456789ABCDEF');
+  await until(11);
+  const { output } = await type('status');
+  assert.match(output, /Open problem of pve1: not patched[^]*EXPKEYSIG/);
+  assert.doesNotMatch(output, /resolving/);
+});
+
 test('an outage of two nights is one warning and one resolution', async () => {
   const guests = { 110: container('wiki', 'pve1'), 111: container('git', 'pve1') };
   const { world, until, messages, publishFix } = await installUnattended({ nodes: { pve1: {} }, guests });
@@ -128,4 +142,20 @@ test('a run that loses a node it has not touched brings its guests home and ends
 test('a run pauses if the lost node has its guests', async () => {
   const { listPauses } = await loseNodeBeforeReboot((target) => target);
   assert.deepEqual(listPauses(), ['check.blocked']);
+});
+
+test('a node that a postponed run has not reached is an open problem, without a further message', async () => {
+  const { world, program, until, type, messages } = await installUnattended({
+    nodes: { pve1: { newKernel }, pve2: { newKernel }, pve3: {}, pve4: {} },
+    guests: { 110: container('wiki', 'pve3') },
+  });
+  program.onRunEvent = (event) => {
+    if (event.type === 'step.started' && event.step === 'pve/pve2/upgrade') world.boot.cutPower(world.node('pve4'), 'power', false);
+  };
+  await until(10);
+  assert.match((await type('status')).output, /postponed[^]*problem of pve1: not patched/);
+  assert.deepEqual(
+    messages.flatMap(({ kind, severity }) => (severity === 'info' ? [] : kind)),
+    ['abandoned'],
+  );
 });
