@@ -66,6 +66,7 @@ test('a monthly schedule asks a VM that ignores its shutdown once a week, and le
   world.log.listen(({ event }) => void (event.type === 'guest.stopped' && stopped.push(event.vmid)));
   await until(23);
   assert.deepEqual([events.filter(({ type }) => type === 'run.began').length, stopped], [2, []]);
+  assert.doesNotMatch(JSON.stringify(messages), /waiting up to/);
   world.guest(101).shutdownMs = undefined;
   await until(24);
   assert.equal(world.node('pve2').runningKernel, newKernel);

@@ -35,6 +35,8 @@ export interface Wait<T> {
   /** Makes the end of a watched job trigger the next poll. If `host` is missing, the jobs of all hosts count. */
   readonly wakesOnRemoteJob?: { readonly host?: string };
   readonly notice?: WaitNotice;
+  /** True if the caller reports a timeout itself, so that the run's result need not repeat the notice. */
+  readonly reportsTimeout?: true;
   /** Creates the error for a process that is stopped during the wait. The default is a pause. */
   createStopError?(): Error;
   poll(waitedMs: number): Promise<PollResult<T>>;
@@ -92,7 +94,8 @@ export async function waitUntil<T>(wait: Wait<T>, context: WaitContext): Promise
     if (wait.notice !== undefined && waitedMs >= wait.notice.afterMs && !warnings.has(result.noticeKey)) {
       const headline = `waiting up to ${formatDuration(result.limitMs ?? timeoutMs)} for ${result.waitingFor}`;
       // The run may continue after the timeout of another kind of wait, and the warning is then the only record of that.
-      const kind = wait.purpose === 'precondition' || wait.purpose === 'report' ? ({ isWait: true } as const) : {};
+      const kind =
+        wait.purpose === 'precondition' || wait.purpose === 'report' || wait.reportsTimeout === true ? ({ isWait: true } as const) : {};
       const warning: WarningEvent = { type: 'warned', subject: wait.notice.subject, headline, advice: result.advice ?? '', ...kind };
       warnings.set(result.noticeKey, warning);
       await context.record(warning);

@@ -25,7 +25,10 @@ export async function waitForLateShutdowns(context: RunContext): Promise<void> {
       return { waitingFor: `a late shutdown of ${title}, to start it again`, onTimeout: () => undefined };
     };
     const timeoutMs = usualMaxShutdownMs - measureAge(readTimeline(context), change.askedAtMs).ms;
-    await waitUntil({ purpose: 'optional', timeoutMs, pollMs, notice: { subject: title, afterMs: 0 }, poll }, context);
+    await waitUntil(
+      { purpose: 'optional', timeoutMs, pollMs, notice: { subject: title, afterMs: 0 }, reportsTimeout: true, poll },
+      context,
+    );
     await revertTemporaryChanges([change], context);
   }
 }
