@@ -67,6 +67,19 @@ export function expandAutofsMap(
     .filter((entry) => isWithin(normalized, entry.target) || isWithin(entry.target, normalized));
 }
 
+/** Only fstab has a pool's branches in full, as in `/mnt/disk*:/mnt/nas=RO`. A pattern stands for every mount that begins like it. */
+function listMergerfsBranches(pool: string, { active, fstab }: MountTables): readonly string[] {
+  const written = fstab.filter(({ target }) => normalizePath(target) === pool).flatMap(({ source }) => source.split(':'));
+  const branches = written.flatMap((branch) => {
+    const [, start, wildcard] = /^(\/[^=*?[{]*)([*?[{])?/.exec(branch) ?? [];
+    if (start === undefined) return [];
+    return wildcard === undefined
+      ? start
+      : [start, ...[...active, ...fstab].flatMap(({ target }) => (target.startsWith(start) ? target : []))];
+  });
+  return [...new Set(branches)];
+}
+
 /** fstab may bind a folder of one mount to another place, and so on. */
 const maxBindDepth = 4;
 
@@ -87,6 +100,9 @@ export function resolveShares(path: string, tables: MountTables, depth = 0): rea
   return selectMounts(normalized, entries).flatMap(({ target, source, type, state }): readonly NetworkShare[] => {
     const server = findShareServer({ source, type });
     if (server !== undefined) return [{ mountPoint: target, source, server, state }];
+    // Pools inside pools are not followed, because their number of paths would multiply.
+    if (type.endsWith('mergerfs') && depth < maxBindDepth)
+      return listMergerfsBranches(target, tables).flatMap((branch) => resolveShares(branch, tables, maxBindDepth));
     if (state === 'mounted' || !/^(none|bind)$/.test(type) || !source.startsWith('/') || depth >= maxBindDepth) return [];
     const origin = isWithin(normalized, target) ? posix.join(source, normalized.slice(target.length)) : source;
     return resolveShares(origin, tables, depth + 1).map((share) => ({ ...share, state }));

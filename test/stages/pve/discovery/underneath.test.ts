@@ -207,3 +207,15 @@ test('resolves any tables in bounded time, also if bind mounts form a loop', () 
     ),
   );
 });
+
+test('finds the shares among the branches of a mergerfs pool in fstab', () => {
+  const active = [
+    ...['nas1', 'nas2', 'old', 'other'].map((name) => ({ target: `/mnt/${name}`, source: `${name}:/x`, type: 'nfs4' })),
+    { target: '/pool', source: 'pool', type: 'fuse.mergerfs' },
+  ];
+  const fstab = [{ target: '/pool/', source: '/mnt/disk:/mnt/nas*:/mnt/old/films=RO', type: 'mergerfs' }];
+  assert.deepEqual(
+    resolveShares('/pool/films', { active, fstab, onDemand: [] }).map(({ server }) => server),
+    ['nas1', 'nas2', 'old'],
+  );
+});
