@@ -23,7 +23,7 @@ export interface BootFindings {
   readonly wasShutDown?: true;
   /** The boots of the watched kernel that ended without a shutdown, oldest first. */
   readonly unexplained: readonly { readonly bootId: string; readonly endedAtMs: number }[];
-  /** The faults that the kernel logged in a single such boot. */
+  /** The faults that the kernel logged in a single such boot, or before an orderly reboot. */
   readonly faults?: readonly string[];
   /** Why there may be more such boots. */
   readonly unknown?: string;

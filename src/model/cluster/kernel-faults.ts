@@ -79,6 +79,11 @@ export function isKernelFault(line: string): boolean {
   return classifyKernelMessage(line) === 'fault';
 }
 
+/** A shutdown may disconnect a remote disk that is still in use, and no baseline has the messages of a shutdown. */
+export function mayBeCausedByShutdown(line: string): boolean {
+  return /I\/O error|\b(EXT\d-fs|BTRFS|XFS|Aborting journal)\b|^sd /.test(line);
+}
+
 /** Returns the I/O errors of SCSI disks that follow the loss of an iSCSI connection in a log. */
 export function listIscsiOutageErrors(log: readonly string[]): readonly string[] {
   const start = log.findIndex((line) => /^(connection|session)#[ :]/.test(maskKernelMessage(line)));

@@ -76,11 +76,11 @@ test('crashes before the baseline do not count', async () => {
   assert.deepEqual((await readAfter([reboot], [crash, crash])).findings, { unexplained: [] });
 });
 
-test('reads no journal without a reboot, and the previous boot and the other nodes only after a crash', async () => {
+test('reads no journal without a reboot, and those of the other nodes only after a crash', async () => {
   const results = await Promise.all([[softReboot], [reboot], [crash]].map((events) => readAfter(events)));
   assert.deepEqual(
     results.map(({ calls }) => calls),
-    [0, 1, 4],
+    [0, 2, 4],
   );
 });
 
@@ -92,4 +92,12 @@ test('a node that does not answer is unknown', async () => {
 test('the description counts the crashes and names the last boot for journalctl', async () => {
   const { findings } = await readAfter([crash, crash, crash]);
   assert.match(describeBootFindings(findings), /^it has gone down 3 times without a shutdown, last in boot [0-9a-f]{32}$/);
+});
+
+test('finds the faults that the kernel logged before a reboot by hand, except what a shutdown can cause', async () => {
+  const oops = 'BUG: kernel NULL pointer dereference, address: 0000000000000008';
+  const log: Event = (world) => void world.node('pve3').kernelErrors.push(oops, 'Aborting journal on device dm-7-8.');
+  assert.deepEqual((await readAfter([log, reboot, reboot])).findings, { unexplained: [], faults: [oops] });
+  assert.deepEqual((await readAfter([reboot], [log, reboot])).findings, { unexplained: [] });
+  assert.deepEqual((await readAfter([pin(oldKernel), reboot, log, pin(kernel), reboot])).findings, { unexplained: [] });
 });
