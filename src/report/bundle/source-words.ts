@@ -195,8 +195,8 @@ mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto mar
 matchall matched matches matching matters max max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes
 maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum mdd mds mds_cache_oversized mds_client_recall
 mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable member members membership memory
-memory_reserve_percent memorybytes memtotal menu merge mess message message_id messages meta metadata method metrics metrics.json
-mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown
+memory_reserve_percent memorybytes memtotal menu merge mergerfs mess message message_id messages meta metadata method metrics
+metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown
 migrate-with-disks migrated migrates migrating migration migrations milliseconds min min_mon_release min_size mindepth mins minute
 minutes mirror mirrors misplaced missed missing missing.has missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model
 models modify module modules modules-3.11.txt moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled
