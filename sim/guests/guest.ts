@@ -46,6 +46,8 @@ export type RestartDamageKind = (typeof restartDamageKinds)[number];
 export class SimGuest {
   readonly kind: 'qemu' | 'lxc';
   readonly name: string;
+  /** The entries for these names still apply. The latest comes first. */
+  readonly formerNames: string[] = [];
   readonly memoryBytes: number;
   /** The node memory that the guest uses while it runs. */
   readonly usedMemoryBytes: number;

@@ -19,6 +19,7 @@ export function listGuestKeys(vmid: number, world: RunHistory['world']): readonl
   return [
     [`${vmid}`],
     name === undefined ? [] : [name, `name:${name}`],
+    ...(world.guests.find(vmid)?.formerNames ?? []).map((former) => [former, `name:${former}`]),
     getSimGuestTags(vmid, world).map((tag) => foldTagCase(`tag:${tag}`)),
     pool === undefined ? [] : [`pool:${pool}`],
     [kind === 'lxc' ? 'type:ct' : 'type:vm'],

@@ -170,6 +170,7 @@ function setSnapshots(guest: SimGuest, snapshots: readonly string[]): void {
 
 function renameGuest(life: Life, guest: SimGuest): void {
   const name = `main-${guest.name}`;
+  guest.formerNames.unshift(guest.name);
   Object.assign(guest, { name, spec: { ...guest.spec, name } });
   Object.assign(getSystem(guest), { name: `${guest.title} (${name})` });
   guest.applyPendingConfig();
