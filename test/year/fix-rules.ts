@@ -10,6 +10,7 @@ import {
   type Observations,
   type Sample,
 } from './observations.ts';
+import { kernelPackage } from './repositories.ts';
 import { getWindowStartMs, listDays, windowMs } from './schedules.ts';
 
 /** Returns the days begun until each fix was in use, for the work that needs no approval. */
@@ -30,7 +31,9 @@ export function countMissedWindows(seen: Observations): readonly Sample[] {
     .filter(({ needsApproval }) => needsApproval)
     .flatMap((exposure) => {
       const obstacles = listObstacles(seen, exposure);
-      const missed = listPassedSundays(seen, exposure).filter((day) => isApprovedOn(seen, exposure, day) && !isWindowLost(day, obstacles));
+      const missed = listPassedSundays(seen, exposure).filter(
+        (day) => isApprovedOn(seen, exposure, day) && !isWindowLost(day, obstacles) && !isReplacedSinceApproval(seen, exposure, day),
+      );
       const text = `${describeExposure(exposure)} after an approved window`;
       return missed.slice(0, 1).map((day) => ({ atMs: getWindowStartMs(day), value: missed.length, text }));
     });
@@ -74,6 +77,14 @@ function isApprovedOn(seen: Observations, exposure: Exposure, day: number): bool
     listDays(getDayNumber(approvedAtMs) + 1, day).some(isFirstSunday) &&
     !isApprovalOutdated(seen, approvedAtMs, startMs)
   );
+}
+
+/** Debian's repositories keep only the newest version, which nobody has approved. Proxmox keeps its older kernels. */
+function isReplacedSinceApproval({ approvalsMs, exposures }: Observations, { machine, fix }: Exposure, day: number): boolean {
+  const startMs = getWindowStartMs(day);
+  const approvedAtMs = approvalsMs.filter((atMs) => atMs < startMs).at(-1) ?? Infinity;
+  const releases = exposures.filter((other) => other.machine === machine && other.fix === fix);
+  return isNode(machine) && fix !== kernelPackage && releases.some(({ fromMs }) => fromMs > approvedAtMs && fromMs < startMs);
 }
 
 function listObstacles({ conditions }: Observations, { machine, goal }: Exposure): readonly Condition[] {

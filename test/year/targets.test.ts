@@ -186,6 +186,15 @@ test('expects an approved fix in the first window without an obstacle, and nothi
   assert.deepEqual(await approveOn(11), []);
 });
 
+test('does not expect an approved version that Debian has replaced before the window', async () => {
+  const late = await listLateFixes(({ exposures, approvalsMs }) => {
+    approvalsMs.push(toInstantMs(6, '09:00'));
+    exposures.push(buildExposure('pve1', 4, 38, true), buildExposure('pve1', 8, 38, true));
+    exposures.push(buildExposure('pve2', 4, 38, true), buildExposure('pve2', 11, 38, true));
+  });
+  assert.deepEqual(late, ['day 10, Sun Apr 05 04:00: pve2 has not used the fix for libssl after an approved window']);
+});
+
 test('requires status and a warning to show an overdue fix, even if an obstacle excuses it', async () => {
   const misses = await listMisses(({ conditions, exposures, statuses }) => {
     conditions.push({ ...buildCondition('obstacle', 0, 9), preventsUpdate: ['ct 110'] });
