@@ -285,6 +285,11 @@ test('a run whose approved security update has left the repository is no success
     await type('status'),
     /ct 110 \(wiki\): not patched, .* an approved security update can no longer be installed.*finished last success: none yet/,
   );
+  const { problems } = JSON.parse(await type('status --json')) as { problems: { remedy: string }[] };
+  assert.deepEqual(
+    problems.map(({ remedy }) => remedy),
+    ['to install the current versions, approve a new plan: proxroll approve --schedule nightly'],
+  );
 });
 
 for (const upgrade of ['all', 'command'])

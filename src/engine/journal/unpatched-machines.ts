@@ -1,6 +1,7 @@
 /** Decides what a run has left unpatched, and so whether it had nothing to do and whether it is a success of its schedule. */
 import { listUnavailableUpdates } from '../../model/packages/approved-versions.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
+import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason } from '../../model/plan/plan.ts';
 import { listRemainingMachineWork } from '../../model/run/event.ts';
@@ -56,10 +57,11 @@ export function isSkipExpected({ isExpected, hasSkippedUpdates, onlyNeedsRestart
   return [isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart].includes(true);
 }
 
-function listLostSecurityUpdates({ plan }: RunState): readonly UnpatchedMachine[] {
+function listLostSecurityUpdates({ plan, schedule }: RunState): readonly UnpatchedMachine[] {
+  const remedy = withholdingTexts.unavailable.describeRemedy(schedule?.name);
   return (plan === undefined ? [] : listUpdatesLeftByApproval(plan)).flatMap(({ subject, withheld }) => {
     const lost = listUnavailableUpdates({ withheld }).filter(isSecurityUpdate);
-    return lost.length === 0 ? [] : [{ subject, why: describeLostSecurityUpdates(lost), preventsSuccess: true }];
+    return lost.length === 0 ? [] : [{ subject, why: describeLostSecurityUpdates(lost), remedy, preventsSuccess: true }];
   });
 }
 
