@@ -48,6 +48,7 @@ export class SimGuest {
   readonly name: string;
   /** The entries for these names still apply. The latest comes first. */
   readonly formerNames: string[] = [];
+  readonly shutdownRequests: { readonly atMs: number; readonly timesOut: boolean }[] = [];
   readonly memoryBytes: number;
   /** The node memory that the guest uses while it runs. */
   readonly usedMemoryBytes: number;

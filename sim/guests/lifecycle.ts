@@ -126,6 +126,7 @@ export class SimGuests {
     const durationMs = takesMs === 'never' ? Number.POSITIVE_INFINITY : world.around('guests', takesMs);
     if (guest.inside !== undefined && takesMs !== 'never') guest.inside.power = 'stopping';
     guest.heldUntilMs = world.timers.now() + Math.min(durationMs, timeoutMs);
+    if (cause === 'shutdown') guest.shutdownRequests.push({ atMs: world.timers.now(), timesOut: durationMs > timeoutMs });
     return new Promise((resolve) => {
       world.timers.after(Math.min(durationMs, timeoutMs), () => {
         if (task.status !== undefined) return resolve(task.status);

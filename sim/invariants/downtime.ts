@@ -18,7 +18,8 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node, index)) {
       const policy = readGuestPolicyAt(event.vmid, index, history);
-      if (policy === 'shutdown' && !arrivedDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
+      const isExempt = arrivedDuringTurn(event.vmid, event.node, index, history) || ignoredEarlierShutdown(event.vmid, index, history);
+      if (policy === 'shutdown' && !isExempt) down.set(event.vmid, event);
     }
     if (event.type === 'apt.started' && event.what === 'upgrade')
       upgraded.set(
@@ -31,6 +32,13 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
     if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} stayed down while ${event.node} was upgraded`;
   }
   return undefined;
+}
+
+/** Such a guest is asked before others are restarted, so that they are spared if it still refuses. */
+function ignoredEarlierShutdown(vmid: number, index: number, { world, journal }: RunHistory): boolean {
+  const beganAtMs = journal.filter(({ at, event }) => at <= index && event.type === 'run.began').at(-1)?.atMs ?? -Infinity;
+  const requests = world.guests.find(vmid)?.shutdownRequests ?? [];
+  return requests.filter(({ atMs }) => atMs < beganAtMs).at(-1)?.timesOut === true;
 }
 
 /** The guest states that the cluster reports can be this old, because pvestatd broadcasts every 10 s. */
