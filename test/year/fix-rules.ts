@@ -42,15 +42,20 @@ export function countMissedWindows(seen: Observations): readonly Sample[] {
 /** Lists the times at which a fix is overdue, whatever the cause. The owner must then be able to see that. */
 export function listOverdueFixes(seen: Observations): readonly Exposure[] {
   return seen.exposures.flatMap((exposure) => {
-    const { machine, fromMs, untilMs, needsApproval } = exposure;
-    const day = listPassedSundays(seen, exposure).find((sunday) => !needsApproval || isApprovedOn(seen, exposure, sunday));
-    const windowEndMs = day === undefined ? Infinity : getWindowStartMs(day) + windowMs;
-    const dueMs = isNode(machine) || needsApproval ? windowEndMs : fromMs + 4 * dayMs;
+    const { fromMs, untilMs } = exposure;
+    const dueMs = getDueMs(seen, exposure);
     const isIntended = listObstacles(seen, exposure).some(
       (one) => one.kind === 'circumstance' && one.fromMs < untilMs && one.untilMs > fromMs,
     );
     return dueMs < untilMs && !isIntended ? [{ ...exposure, fromMs: dueMs }] : [];
   });
+}
+
+export function getDueMs(seen: Observations, exposure: Exposure): number {
+  const { machine, fromMs, needsApproval } = exposure;
+  const day = listPassedSundays(seen, exposure).find((sunday) => !needsApproval || isApprovedOn(seen, exposure, sunday));
+  const windowEndMs = day === undefined ? Infinity : getWindowStartMs(day) + windowMs;
+  return isNode(machine) || needsApproval ? windowEndMs : fromMs + 4 * dayMs;
 }
 
 /** The owner has changed what the plan would disrupt, or a machine that the plan had to skip can be patched again. */

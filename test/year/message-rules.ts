@@ -1,6 +1,6 @@
 /** Judges the messages of a year by what happened in the world. */
 import { dayMs, formatLocalTime, getDayNumber, hourMs, isFirstSunday, minuteMs, toInstantMs } from './local-time.ts';
-import { describeExposure, isApprovalOutdated, listOverdueFixes } from './fix-rules.ts';
+import { describeExposure, getDueMs, isApprovalOutdated, listOverdueFixes } from './fix-rules.ts';
 import {
   allMachines,
   holdsAt,
@@ -28,7 +28,9 @@ export function listNoise(seen: Observations): readonly Occurrence[] {
     const { writtenAtMs: atMs, kind, severity, subject } = message;
     const reason = [...listRunReasons(message, seen), ...listConditionReasons(message, seen)].find((other) => !used.has(other));
     const isReminder =
-      seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) || lacksApproval(seen, atMs);
+      seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) ||
+      lacksApproval(seen, atMs) ||
+      namesMissedFix(message, seen);
     if (reason !== undefined) used.add(reason);
     else if (namesFurtherMachine(message, seen)) continue;
     else if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
@@ -74,6 +76,11 @@ function namesFurtherMachine({ subject, writtenAtMs: atMs }: ReceivedMessage, { 
     const isNew = (name: string): boolean => subject.startsWith(name) && earlier.every(({ text }) => !text.includes(name));
     return condition.preventsUpdate?.some(isNew) === true;
   });
+}
+
+/** A machine whose approved fix has missed its window has a problem, even after the cause has ended. */
+function namesMissedFix({ text, writtenAtMs: atMs }: ReceivedMessage, seen: Observations): boolean {
+  return seen.exposures.some((fix) => fix.needsApproval && holdsAt(fix, atMs) && text.includes(fix.machine) && getDueMs(seen, fix) < atMs);
 }
 
 /** Only the next attempt can show that an update works again. */

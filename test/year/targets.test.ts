@@ -195,6 +195,18 @@ test('does not expect an approved version that Debian has replaced before the wi
   assert.deepEqual(late, ['day 10, Sun Apr 05 04:00: pve2 has not used the fix for libssl after an approved window']);
 });
 
+test('allows a weekly reminder once an approved fix has missed its window', async () => {
+  const misses = await listMisses(({ exposures, approvalsMs, messages }) => {
+    approvalsMs.push(toInstantMs(6, '09:00'));
+    exposures.push(buildExposure('pve1', 4, 38, true), buildExposure('pve1', 8, 38, true));
+    messages.push(...[9, 11, 18, 19, 25].map((day) => buildMessage(day, 'pve1')));
+  });
+  assert.deepEqual(misses, [
+    'messages with no change and nothing new: day 9, Sat Apr 04 03:10: finished, warning: pve1',
+    'messages with no change and nothing new: day 19, Tue Apr 14 03:10: finished, warning: pve1',
+  ]);
+});
+
 test('requires status and a warning to show an overdue fix, even if an obstacle excuses it', async () => {
   const misses = await listMisses(({ conditions, exposures, statuses }) => {
     conditions.push({ ...buildCondition('obstacle', 0, 9), preventsUpdate: ['ct 110'] });
