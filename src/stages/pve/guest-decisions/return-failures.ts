@@ -5,6 +5,7 @@ import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts, type GuestIdentity } from '../../../model/guests/guest.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
@@ -14,6 +15,7 @@ import { findGuestChange } from './guest-state.ts';
 import { hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { listFailedTasks, listGuestsAbandonedByHa } from './ha-failures.ts';
 import { formatLogHint, getAttempts, type Situation } from './situation.ts';
+import { listUnavailableSharedStorages } from './start-order.ts';
 
 /** A guest that is not back on its node, because it failed to start there or to migrate there. */
 export interface ReturnFailure extends GuestIdentity {
@@ -181,13 +183,27 @@ function createPause(node: string, failures: readonly ReturnFailure[], nextNode:
   const problem = `${formatTitles(failures)} cannot ${verb} ${node}`;
   const causes = failures.map(({ vmid, title, why, by }) => `${title}: ${why}${formatLogHint(situation, vmid, by)}`);
   const id = getAcceptanceIdOfReturn(node);
+  const outage = describeStorageOutage(failures, situation);
   return new PauseError('return.failed', {
     headline: nextNode === undefined ? problem : `${problem}, and ${nextNode} would get the same packages`,
-    evidence: causes.join('; '),
-    advice: `fix the cause on ${node}, then: proxroll resume; or continue although guests fail there: proxroll resume --accept ${id}`,
+    evidence: [...causes, ...outage.evidence].join('; '),
+    advice: `${outage.remedy ?? `fix the cause on ${node}`}, then: proxroll resume; or continue although guests fail there: proxroll resume --accept ${id}`,
     acceptable: [{ id, subject: node, headline: problem }],
     failedGuests: failures.map(({ vmid }) => vmid),
   });
+}
+
+/** A shared storage that no node reaches explains a failed start, and is rarely repaired on the patched node. */
+function describeStorageOutage(
+  failures: readonly Pick<ReturnFailure, 'vmid'>[],
+  { cachedCluster }: Situation,
+): { readonly evidence: readonly string[]; readonly remedy: string | undefined } {
+  const guests = valueOrDefault(cachedCluster.guests, []).filter((guest) => failures.some(({ vmid }) => vmid === guest.vmid));
+  const storages = [...new Set(guests.flatMap((guest) => listUnavailableSharedStorages(guest, cachedCluster)))];
+  return {
+    evidence: storages.map((storage) => `no node can reach storage ${storage}`),
+    remedy: storages.length === 0 ? undefined : storages.map((storage) => `make storage ${storage} available again`).join('; '),
+  };
 }
 
 function formatTitles(guests: readonly { readonly title: string }[]): string {
@@ -225,10 +241,11 @@ export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situatio
   const [first] = failed;
   if (nextNode === undefined || id !== buildNodeStepId(node, 'return') || first === undefined) return undefined;
   const [does, they] = failed.length === 1 ? ['does', 'it is'] : ['do', 'they are'];
+  const outage = describeStorageOutage(failed, situation);
   return new PauseError('guest.lost', {
     headline: `${formatTitles(failed)} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
-    evidence: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
-    advice: `find the cause before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
+    evidence: [...failed.map(({ title, why }) => `${title}: ${why}`), ...outage.evidence].join('; '),
+    advice: `${outage.remedy ?? 'find the cause'} before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
     failedGuests: failed.map(({ vmid }) => vmid),
   });
 }

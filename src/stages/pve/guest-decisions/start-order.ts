@@ -130,12 +130,16 @@ function createStartOrder(all: readonly GuestFacts[], cluster: ClusterState): (f
   };
 }
 
-/** Returns whether the guest needs a shared storage that no node can reach, as happens until the storage server has booted. */
-export function needsUnavailableSharedStorage(guest: GuestFacts, { storages }: ClusterState): boolean {
-  return listRequiredStorages(guest).some((storage) => {
+/** Lists the guest's shared storages that no node can reach, as happens until the storage server has booted. */
+export function listUnavailableSharedStorages(guest: GuestFacts, { storages }: ClusterState): readonly string[] {
+  return listRequiredStorages(guest).filter((storage) => {
     const rows = valueOrDefault(storages, []).filter((row) => row.storage === storage);
     return rows.length > 0 && rows.every(({ shared, available }) => shared && !available);
   });
+}
+
+export function needsUnavailableSharedStorage(guest: GuestFacts, cluster: ClusterState): boolean {
+  return listUnavailableSharedStorages(guest, cluster).length > 0;
 }
 
 /** Returns whether a share that the guest's node mounts for it does not answer. Proxmox VE reports no status for such a share. */

@@ -4,6 +4,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { didCommandFailBeforeTouchingGuest, guestStatusQuery, isStartFailureCausedByHost } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { buildRecoveryTargets, toMachineBaseline } from '../../../engine/safety/baselines.ts';
@@ -27,7 +28,14 @@ import type { RoundOutcome } from '../guest-decisions/actions.ts';
 import type { PowerGoal } from '../guest-decisions/power.ts';
 import { readGuestUptimeS } from '../migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../migration/round.ts';
-import { createFailurePause, createNotTriedPause, isCanaryAccepted, recordCanaryResult, repairAdvice } from './canary-pauses.ts';
+import {
+  createFailurePause,
+  createNotTriedPause,
+  isCanaryAccepted,
+  recordCanaryResult,
+  repairAdvice,
+  type TrialObstacle,
+} from './canary-pauses.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
@@ -35,12 +43,7 @@ export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> =
     await assertOnPatchedNode(step, context);
     const uptimeS = await readUptimeS(step, context);
     // Somebody may have stopped it on purpose, so it is not started.
-    if (uptimeS === undefined)
-      throw createNotTriedPause(step, {
-        evidence: 'it has stopped since the plan was made',
-        remedy: formatStartAdvice(step),
-        isDown: true,
-      });
+    if (uptimeS === undefined) throw createNotTriedPause(step, describeStoppedCanary(step, context));
     return { needsRestart: !wasRestartedByTurn(step, uptimeS, context) };
   },
   dependencies: async (step, { needsRestart }, context) => {
@@ -74,6 +77,14 @@ export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> =
 
 function findGuest({ canary }: CanaryStep, context: RunContext): GuestFacts | undefined {
   return unwrapQueryResultOrThrow(context.getClusterState().guests).find(({ vmid }) => vmid === canary.vmid);
+}
+
+/** The run itself may have shut the canary down for the reboot, and then failed to start it. */
+function describeStoppedCanary(step: CanaryStep, context: RunContext): TrialObstacle {
+  const error = listMovesOfGuest(context.state(), step.canary.vmid).at(-1)?.targetError;
+  return error === undefined
+    ? { evidence: 'it has stopped since the plan was made', remedy: formatStartAdvice(step), isDown: true }
+    : { evidence: `the run could not start it: ${error}`, remedy: `fix the cause; ${formatStartAdvice(step)}`, isDown: true };
 }
 
 function formatStartAdvice({ node, canary }: CanaryStep): string {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { knownValue } from '../../../../src/model/query-result.ts';
 import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import {
   findHaFailure,
@@ -8,6 +9,7 @@ import {
   findStartFailureOnPatchedNode,
   listBlockingFailures,
 } from '../../../../src/stages/pve/guest-decisions/return-failures.ts';
+import { storage } from '../../../builders/cluster.ts';
 import { failedOnTarget, resumedFrom } from './return-failure-events.ts';
 import {
   buildChange,
@@ -117,6 +119,18 @@ const underHa: World = {
   tasks: [task('qmigrate', 5, 101, 'migration problems'), failedStart(201)],
   facts: { taskFailure: (_upid, { outcome = '' }) => ({ why: outcome, isTransient: false }) },
 };
+
+test('names an unreachable storage if a failed guest needs it', () => {
+  const cluster = { storages: knownValue(['pve1', 'pve2', 'pve3'].map((node) => storage(node, 'nfs', { available: false }))) };
+  const several = findReturnFailure(returnStep, situate({ ...two, cluster }))?.reason;
+  assert.equal(several?.evidence, 'vm 101: it failed; vm 102: it failed; no node can reach storage nfs');
+  assert.match(several.advice, /^make storage nfs available again, then: proxroll resume; /);
+  const findSingle = (vmid: number) =>
+    findStartFailureOnPatchedNode(returnStep, situate({ ...noStart, guests: [on('pve1', vmid, down)], cluster }))?.reason;
+  assert.equal(findSingle(101)?.evidence, 'vm 101: no way; no node can reach storage nfs');
+  assert.match(findSingle(101)?.advice ?? '', /^make storage nfs available again before pve2 is patched; /);
+  assert.equal(findSingle(102)?.evidence, 'vm 101: no way');
+});
 
 test('offers a repair and an acceptance for a failed return', () => {
   assert.deepEqual(findReturnFailure(returnStep, situate(two))?.reason, {

@@ -126,6 +126,18 @@ test('does not start a canary that somebody has stopped', async () => {
   assert.equal(await readPause(remember()), 'canary.not-tried: it has stopped since the plan was made | on pve2: qm start 120 [120]');
 });
 
+test('shows the error if the run has failed to start the canary', async () => {
+  const { harness, step, stop, remember } = await createTrial();
+  const { vmid, kind, title } = step.canary;
+  stop();
+  await harness.record({ type: 'guest.leaving', vmid, kind, title, from: 'pve2', to: 'pve2', how: 'start' });
+  await harness.record({ type: 'guest.stays', vmid, title, on: 'pve2', detail: 'no device', isTargetSuspect: true });
+  assert.equal(
+    await readPause(remember()),
+    'canary.not-tried: the run could not start it: no device | fix the cause; on pve2: qm start 120 [120]',
+  );
+});
+
 test('does not try a canary that has left its node or is gone', async () => {
   const { harness, guest, remember, probe } = await createTrial();
   harness.world.guests.place(guest, 'pve3');
