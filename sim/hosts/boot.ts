@@ -88,7 +88,9 @@ export class BootSimulator {
     const { nextBoot } = node;
     const soft = how === 'soft-reboot';
     const loaded = how === 'kexec' ? node.loadedKernel : undefined;
-    const kernel = soft || nextBoot.oldKernel === true ? node.runningKernel : (loaded ?? nextBoot.fromMenu ?? selectBootKernel(node));
+    const selected = soft ? node.runningKernel : (loaded ?? nextBoot.fromMenu ?? selectBootKernel(node));
+    // The boot loader has used up its one-time entry even if the node ends up on its old kernel.
+    const kernel = nextBoot.oldKernel === true ? node.runningKernel : selected;
     const absent = findMountWithoutDisk(node);
     if (node.badKernels.has(kernel) || absent !== undefined) {
       const why = node.badKernels.has(kernel)

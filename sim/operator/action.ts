@@ -22,6 +22,8 @@ export interface Situation {
   readonly problem: PrintedProblem;
   /** The configuration, as it is written in the file. */
   readonly config: Readonly<Record<string, unknown>>;
+  /** True if the operator may take no later option, and so also rearranges the cluster where others accept the finding. */
+  readonly takesFirstAdvice?: boolean;
 }
 
 export function act(run: () => void): AdviceAction {

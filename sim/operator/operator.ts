@@ -107,9 +107,10 @@ export class SimOperator {
 
   async #followAll(context: FaultContext, problems: readonly PrintedProblem[]): Promise<OperatorDecision> {
     const decisions: OperatorDecision[] = [];
+    const { takesFirstAdvice = false } = this.#options;
     // A fault may start the service meanwhile. The operator then only completes what they have begun.
     for (const problem of problems)
-      if (!context.agent.alive) decisions.push(...(await this.#follow({ context, problem, config: this.#config })));
+      if (!context.agent.alive) decisions.push(...(await this.#follow({ context, problem, config: this.#config, takesFirstAdvice })));
     const ids = decisions.flatMap((decision) => (typeof decision === 'object' && decision.kind === 'accepts' ? decision.ids : []));
     this.#lastAcceptedIds = ids;
     if (decisions.includes('start-over')) return 'start-over';

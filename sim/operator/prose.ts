@@ -1,4 +1,5 @@
 /** What the operator does about advice in words. The first row that matches an instruction applies. */
+import { compareVersions } from '../../src/model/packages/version.ts';
 import { bootFaults } from '../faults/boots.ts';
 import { injectFault, injectFaultUnlogged, type FaultContext } from '../faults/fault.ts';
 import { guestFaults } from '../faults/guest.ts';
@@ -66,7 +67,8 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
   ],
   [/check the daemons and Ceph's networks/, startCrashedDaemons],
   [/^ZFS advises: Replace the device/, (it) => listRepairs(it, it.problem.headline)],
-  [/compare their repositories/, (it) => (haveEqualRepositories(it) ? [] : undefined)],
+  [/compare their repositories/, (it) => (haveEqualRepositories(it) ? [] : alignRepositories(it))],
+  [/^run a guest of guests\.canaries on /, moveCanary],
   [/recent replica/, ({ guests, context }) => guests.map((guest) => act(() => replicate(guest, context)))],
   [/^make sure that no task is using/, ({ guests, context }) => (guests.some((guest) => hasRunningTask(guest, context)) ? undefined : [])],
   [/\bpatch (\S+) on its own first|^upgrade (\S+) to pve-manager .* before you undrain/, installNewerVersions],
@@ -226,7 +228,29 @@ function migrateByHand({ problem, context }: Instruction): AdviceActions {
     .map(({ vmid }) => act(() => injectFault(context, guestFaults.isMoved(vmid, target.name))));
 }
 
-/** Nothing that the operator can do on the nodes helps if their repositories offer different versions. */
+function moveCanary({ nodes: [target], problem, context, takesFirstAdvice }: Instruction): AdviceActions {
+  const canary = listNamedGuests(problem.evidence, context).find(({ up, node }) => up && node !== target?.name);
+  if (takesFirstAdvice !== true || canary === undefined || target === undefined) return undefined;
+  const move = `migrate ${canary.vmid} ${target.name}`;
+  const command = canary.kind === 'qemu' ? `qm ${move} --online 1 --with-local-disks 1` : `pct ${move} --restart 1`;
+  return [runProgram(command, context.world.node(canary.node), context)];
+}
+
+/** Gives the named nodes the repository that offers the oldest version of each named package. */
+function alignRepositories({ problem, context, takesFirstAdvice }: Instruction): AdviceActions {
+  if (takesFirstAdvice !== true) return undefined;
+  return problem.evidence.split('; ').map((text) =>
+    repair(() => {
+      const nodes = listNamedNodes(text, context);
+      const offers = nodes.flatMap(({ apt }) => apt.pending.filter(({ name }) => text.startsWith(`${name} `)));
+      const [oldest] = offers.sort((a, b) => compareVersions(a.to, b.to));
+      for (const { apt } of nodes)
+        apt.pending = apt.pending.map((offer) => (offer.name === oldest?.name ? { ...oldest, from: offer.from } : offer));
+    }),
+  );
+}
+
+/** Refreshing the package lists does not help if the repositories offer different versions. */
 function haveEqualRepositories({ problem, context }: Instruction): boolean {
   return problem.evidence.split('; ').every((text) => {
     const offers = listNamedNodes(text, context).flatMap(({ apt }) =>

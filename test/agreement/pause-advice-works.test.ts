@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PauseError } from '../../src/model/run/pause.ts';
 import { withReplacedStepHandlers } from '../planted-bugs/bug-runner.ts';
 import { readSite, type SiteName } from '../sites/sites.ts';
 import { generateRandomCluster } from './clusters.ts';
@@ -29,6 +30,26 @@ for (const [site, fault, code] of cases)
 
 test('the advice of pauses works in a random world', async () =>
   assert.deepEqual(await checkPauseAdviceWorks(generateRandomCluster(4), 4), []));
+
+for (const [seed, fault, situation] of [
+  [26, 'guest fails to start', 'a canary does not start after the reboot'],
+  [47, 'node boots its old kernel', 'a trial boot ends on the old kernel'],
+  [93, 'storage server or router is stopped', 'a storage server stops during the reboot'],
+] as const)
+  test(`the first advice ends the pause if ${situation}`, async () => {
+    const { pauseCodes, violations } = await followAdviceAfterFault(generateRandomCluster(seed), fault, seed);
+    assert.deepEqual(violations, []);
+    assert.notDeepEqual(pauseCodes, []);
+  });
+
+test('reports planted advice that installs a rejected version', async () => {
+  const reason = { headline: 'planted', evidence: 'nothing', advice: 'on pve4: apt-get dist-upgrade' };
+  const { violations } = await withReplacedStepHandlers(
+    (real) => ({ upgrade: { ...real.upgrade, run: () => Promise.reject(new PauseError('upgrade.incomplete', reason)) } }),
+    () => followAdviceAfterFault(generateRandomCluster(97), 'upgrade is interrupted after a rejection', 97),
+  );
+  assert.match(violations.join('\n'), /^pve4 has got the rejected version 8\.4\.14 of pve-manager$/m);
+});
 
 for (const [advice, violation] of [
   ['on pve2: systemctl status pveproxy', /^the advice does not help: /],

@@ -3,7 +3,6 @@
  * not come back. The operator removes a cause only if the pause shows it and the advice asks for its repair.
  */
 import { parse } from 'yaml';
-import { listSimRejections } from '../../sim/cluster/rejections.ts';
 import { injectFault } from '../../sim/faults/fault.ts';
 import type { PrintedProblem } from '../../sim/operator/advice.ts';
 import { SimOperator, type AdviceAttempt } from '../../sim/operator/operator.ts';
@@ -68,17 +67,29 @@ export async function followAdviceAfterFault(cluster: TestCluster, name: Lasting
     event.type === 'run.paused' && atMs >= injectedAtMs ? [event.code] : [],
   );
   const deadEnd = pauseCodes.length > 0 && 'why' in ending ? [`the run ends as ${ending.kind}: ${ending.why}`] : [];
-  return { pauseCodes, violations: [...adviceProblems, ...deadEnd, ...listRejectedInstalls(history.world), ...brokenInvariants], log };
+  return {
+    pauseCodes,
+    violations: [...adviceProblems, ...deadEnd, ...listRejectedInstalls(history.world, operator.attempts), ...brokenInvariants],
+    log,
+  };
 }
 
-/** The invariants judge only proxroll's own commands, and not those that it has told the operator to run. */
-function listRejectedInstalls(world: World): readonly string[] {
-  const rejections = listSimRejections(world);
-  return world.log.entries.flatMap(({ event }) =>
-    event.type === 'package.changed' && rejections.some(({ package: name, version }) => name === event.name && version === event.to)
+/**
+ * The invariants judge only proxroll's own commands, and not those that it has told the operator to run. An installation counts if its
+ * version was already rejected when the operator last followed advice.
+ */
+function listRejectedInstalls({ log: { entries } }: World, attempts: readonly AdviceAttempt[]): readonly string[] {
+  const lists = entries.flatMap(({ event, atMs }) => (event.type === 'rejections' ? [{ ...event, atMs }] : []));
+  return entries.flatMap(({ event, atMs }) => {
+    if (event.type !== 'package.changed') return [];
+    const advisedAtMs = Math.max(...attempts.map((attempt) => attempt.atMs).filter((attemptMs) => attemptMs <= atMs));
+    const rejections = lists.filter((list) => list.atMs <= advisedAtMs).at(-1)?.rejections ?? [];
+    return rejections.some(
+      ({ package: name, version, machine = event.node }) => machine === event.node && name === event.name && version === event.to,
+    )
       ? [`${event.node} has got the rejected version ${event.to ?? ''} of ${event.name}`]
-      : [],
-  );
+      : [];
+  });
 }
 
 /** Two nodes are enough for every pause, also for those that protect the next node. The run starts at once. */
