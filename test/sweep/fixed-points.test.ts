@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { sweepFaults } from './faults.ts';
 import { formatSweepFailure, readSweepScenario, runWithFaultAt } from './scenarios.ts';
-import { isTestCaseSelected } from '../runner/test-sampling.ts';
+import { isTestCaseSelected, runsAllTestCases } from '../runner/test-sampling.ts';
 
 const lines = readFileSync(new URL('fixed-points.tsv', import.meta.url), 'utf8')
   .trimEnd()
@@ -28,6 +28,6 @@ for (const line of lines) {
 }
 
 // A run that has become shorter can end before its fault.
-test('nine in ten of the fixed fault points are still reached', () => {
+test('nine in ten of the fixed fault points are still reached', { skip: !runsAllTestCases }, () => {
   assert.ok(unreached.length <= lines.length / 10, `give these lines of fixed-points.tsv an earlier time:\n${unreached.join('\n')}`);
 });
