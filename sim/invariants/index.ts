@@ -90,7 +90,7 @@ export const invariants: readonly Invariant[] = [
   { number: 20, name: 'no node is rebooted that could not boot again', findViolation: checkRebootedNodesBootable },
   { number: 21, name: 'nothing changes without the required approval', findViolation: checkAdmittedBeforeChanges },
   { number: 22, name: 'no rollback discards more than 30 minutes of data', findViolation: checkNoStaleRollback },
-  { number: 23, name: 'no running guest loses its storage', findViolation: checkStorageStaysAvailable },
+  { number: 23, name: 'no running guest loses its storage', findViolation: checkStorageStaysAvailable, seesAllRuns: true },
   { number: 24, name: 'everything that a successful run restarted responds again', findViolation: checkRestartedGuestsRespond },
   { number: 25, name: 'no Ceph daemon is restarted twice', findViolation: checkCephDaemonsRestartedOnce },
   { number: 26, name: 'Ceph daemons on old code are reported', findViolation: checkOutdatedCephReported },

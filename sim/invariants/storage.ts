@@ -42,8 +42,11 @@ function restartsFileServer(event: WorldEvent, { nodes }: RunHistory['world']): 
  */
 function findUnannouncedPlanMs(node: string, atMs: number, history: RunHistory): number | undefined {
   if (getConfigAt(history, atMs).drain === 'always' && history.world.nodes.length > 1) return atMs;
-  const plans = history.journal.flatMap(({ event, atMs: madeAtMs }) =>
-    madeAtMs <= atMs && (event.type === 'plan.made' || event.type === 'plan.revised') ? [{ plan: event.plan, madeAtMs }] : [],
+  const activeRun = history.journal.filter((entry) => entry.atMs <= atMs).at(-1)?.run;
+  const plans = history.journal.flatMap(({ run, event, atMs: madeAtMs }) =>
+    run === activeRun && madeAtMs <= atMs && (event.type === 'plan.made' || event.type === 'plan.revised')
+      ? [{ plan: event.plan, madeAtMs }]
+      : [],
   );
   const last = plans.at(-1);
   const note = last?.plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.note ?? '';

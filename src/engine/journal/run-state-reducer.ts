@@ -132,7 +132,7 @@ function reduceEvent(
       return {
         ...resumed,
         phase: 'running',
-        ...(resumed.patchedMeanwhile && forgetOutdatedBaselines(state, resumed.patchedMeanwhile)),
+        ...(resumed.patchedMeanwhile && setAsideOutdatedBaselines(state, resumed.patchedMeanwhile)),
         ...(state.trigger === 'timer' && accepted !== undefined ? { isResumedByPerson: event.resumedByTimer !== true } : {}),
         resumes: state.resumes + 1,
         warnings: listLastingWarnings(state),
@@ -342,9 +342,14 @@ function reduceEvent(
 }
 
 /** Another run has judged these machines since, and its damage must not be blamed on this run's nodes. */
-function forgetOutdatedBaselines(state: RunState, patched: readonly string[]): Pick<RunState, 'baselines' | 'patchedMeanwhile'> {
+function setAsideOutdatedBaselines(
+  state: RunState,
+  patched: readonly string[],
+): Pick<RunState, 'baselines' | 'outdatedBaselines' | 'patchedMeanwhile'> {
   const done = patched.filter((title) => state.nodesDone.some(({ node }) => node === title));
+  const outdated = state.baselines.flatMap(({ guests }) => guests).filter(({ title }) => patched.includes(title));
   return {
+    outdatedBaselines: [...(state.outdatedBaselines ?? []), ...outdated],
     baselines: state.baselines.map((turn) => ({ ...turn, guests: turn.guests.filter(({ title }) => !patched.includes(title)) })),
     patchedMeanwhile: [...new Set([...(state.patchedMeanwhile ?? []), ...done])],
   };

@@ -87,6 +87,8 @@ export interface RunState extends Omit<RunEventPayload<'run.began'>, 'findings'>
   /** The nodes that served less than before when the run paused, which the user accepted by resuming it. */
   readonly acceptedUnhealthyNodes?: readonly string[];
   readonly baselines: readonly RunEventPayload<'guests.probed'>[];
+  /** The baselines of the guests that another run has patched since. They hold up no node, and count only in the final check. */
+  readonly outdatedBaselines?: RunEventPayload<'guests.probed'>['guests'];
   readonly after?: PostRunGuestCheck;
   /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];

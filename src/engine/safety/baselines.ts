@@ -16,6 +16,16 @@ export function listRunBaselines(context: RunContext): readonly MachineBaseline[
   return mergeBaselines([...patched, ...restarted, ...listNodeBaselines(context)].filter((baseline) => !isReplaced(baseline, context)));
 }
 
+/** Also lists the outdated baselines, because the run that has patched a guest since took this run's damage for its normal state. */
+export function listFinalBaselines(context: RunContext): readonly MachineBaseline[] {
+  const outdated = listOutdatedBaselines(context).filter((baseline) => !isReplaced(baseline, context));
+  return mergeBaselines([...listRunBaselines(context), ...outdated]);
+}
+
+export function listOutdatedBaselines(context: RunContext): readonly MachineBaseline[] {
+  return context.state().outdatedBaselines?.map(toMachineBaseline) ?? [];
+}
+
 /** The baseline of a deleted guest says nothing about the guest that has taken its VMID, which must not be entered for it. */
 function isReplaced({ guest, uid }: MachineBaseline, context: RunContext): boolean {
   const current = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest?.vmid);

@@ -4,7 +4,7 @@ import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts'
 import type { HealthProblem } from '../../model/run/health.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../run-context.ts';
-import { buildRecoveryTargets, isAwaitingOwnVerification, listPatchedMachines, listRunBaselines } from './baselines.ts';
+import { buildRecoveryTargets, isAwaitingOwnVerification, listFinalBaselines, listPatchedMachines } from './baselines.ts';
 import { waitForRecovery } from './recovery-gate.ts';
 import type { RecoveryProbeTarget } from '../runtime.ts';
 import type { WaitNotice } from '../steps/wait.ts';
@@ -49,7 +49,7 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
 export async function checkHealthAfterCancellation(context: RunContext): Promise<readonly HealthProblem[]> {
   const { temporaryChanges } = context.state();
   const stopped = listVmidsAwaitingStart(temporaryChanges);
-  const baselines = listRunBaselines(context).filter(
+  const baselines = listFinalBaselines(context).filter(
     ({ title, guest }) => !isAwaitingOwnVerification(title, context) && (guest === undefined || !stopped.includes(guest.vmid)),
   );
   const unresponsive = await waitForRecovery(
@@ -63,5 +63,5 @@ export async function checkHealthAfterCancellation(context: RunContext): Promise
 
 function listTargets(context: RunContext): readonly RecoveryProbeTarget[] {
   const devices = listPatchedMachines(context).flatMap(({ machinePlan, stage }) => stage.recoveryTarget?.(machinePlan, context) ?? []);
-  return [...buildRecoveryTargets(listRunBaselines(context), true, context), ...devices];
+  return [...buildRecoveryTargets(listFinalBaselines(context), true, context), ...devices];
 }

@@ -3,7 +3,7 @@ import { dpkgAuditQuery } from '../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import { buildRecoveryTargets, listNodeBaselines, toMachineBaseline } from '../../engine/safety/baselines.ts';
+import { buildRecoveryTargets, listNodeBaselines, listOutdatedBaselines, toMachineBaseline } from '../../engine/safety/baselines.ts';
 import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
 import { describeCrashing, listCrashing, steadyAfterMs } from '../../gates/machine-health/steadiness.ts';
 import { listCrashingSince, listFailures } from '../../gates/machine-health/workloads.ts';
@@ -58,7 +58,11 @@ export async function listNodeRegressions(node: NodeFacts, wasVerifiedSince: boo
 
 /** Repeats the probes from before a machine was restarted or moved for another one. */
 export async function listProbeRegressions(title: string, context: RunContext): Promise<readonly string[]> {
-  const all = [...context.state().baselines.flatMap(({ guests }) => guests.map(toMachineBaseline)), ...listNodeBaselines(context)];
+  const all = [
+    ...listOutdatedBaselines(context),
+    ...context.state().baselines.flatMap(({ guests }) => guests.map(toMachineBaseline)),
+    ...listNodeBaselines(context),
+  ];
   const [target] = buildRecoveryTargets(
     all.filter((baseline) => baseline.title === title),
     true,

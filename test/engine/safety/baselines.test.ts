@@ -5,6 +5,7 @@ import type { MachinePatchStage, NodePatchStage } from '../../../src/engine/runt
 import {
   buildRecoveryTargets,
   isAwaitingOwnVerification,
+  listFinalBaselines,
   listNodeBaselines,
   listPatchedMachines,
   listRunBaselines,
@@ -41,6 +42,8 @@ for (const [what, baseline, titles] of identities)
     const harness = await createRun();
     await harness.record(probed(baseline));
     assert.deepEqual(listTitles(harness), titles);
+    await harness.record({ type: 'run.resumed', node: 'pve1', bootId: 'b1', version: 'test', patchedMeanwhile: [baseline.title] });
+    assert.deepEqual([listTitles(harness), listFinalBaselines(harness.context).map(({ title }) => title)], [[], titles]);
   });
 
 test('does not probe the guest that has taken the VMID of a deleted one', async () => {

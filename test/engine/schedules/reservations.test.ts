@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { damageByKind } from '../../../sim/faults/restart-damage.ts';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { enforceBrokenGuestInvariant } from '../records/broken-guest-invariant.ts';
 import { container, installUnattended, newKernel } from './unattended-site.ts';
@@ -78,6 +79,19 @@ test('a run that others have passed plans its guests again when it is resumed', 
   const { exit, output } = await type('resume --now');
   assert.deepEqual([exit, listPauses(), listUnfixed(), world.guest(112).node], [0, ['upgrade.failed'], [], 'pve2'], output);
 });
+
+for (const command of ['resume --now', 'cancel'])
+  test(`${command} reports the damage from a restart, although another run has patched the guest since`, async () => {
+    const { until, listUnfixed, type, apt, world } = await pauseAtBrokenNode();
+    damageByKind.service.set(world.guest(112), world, true);
+    await until(11);
+    assert.deepEqual(listUnfixed(), [111]);
+    apt.failing.clear();
+    apt.repair();
+    await type(command);
+    await until(13);
+    assert.match((await type('status')).output, /open problem[^]*sync-data\.service has failed/i);
+  });
 
 test('pause stops the runs that would pass a paused one, until that is cancelled', async () => {
   const { until, listUnfixed, type } = await pauseAtBrokenNode();
