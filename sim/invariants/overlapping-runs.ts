@@ -1,4 +1,5 @@
 /** Separates runs that overlap, because one was paused while others passed it. Most invariants expect one run at a time. */
+import type { WorldEvent } from '../world/events.ts';
 import type { RunHistory } from './history.ts';
 
 /** Returns histories without overlapping runs. Together they have every run, and each has all that happened between runs. */
@@ -37,9 +38,16 @@ function omitRuns(history: RunHistory, isOmitted: (run: string | undefined) => b
     admission: { ...history.admission, approvals },
     journal: journal.filter(({ run }) => !isOmitted(run)),
     // Other entries refer to the facts by their index, so a hidden one keeps its place.
-    facts: history.facts.map((fact) => (isHidden(fact.index) ? { ...fact, event: { type: 'hidden' } } : fact)),
+    facts: history.facts.map((fact) =>
+      isHidden(fact.index) && !isMembershipChange(fact.event) ? { ...fact, event: { type: 'hidden' } } : fact,
+    ),
     world: withProperty(world, 'log', withProperty(world.log, 'commands', commands)),
   };
+}
+
+/** Every run has to respect which nodes are in the cluster, whichever run was active when that changed. */
+function isMembershipChange({ type }: WorldEvent): boolean {
+  return type === 'node.left' || type === 'node.rejoined';
 }
 
 /** The world has private fields, so it cannot be copied. */
