@@ -70,6 +70,7 @@ export function judgeNodeByRecord(
     config,
     mayHaveRebooted: true,
     unchangedNodes: cluster.nodes.filter((other) => other.online && runsOlderKernel(other, record.kernel)).map(toUnchangedNode),
+    isOtherNodeOffline: cluster.nodes.some(({ name, online }) => !online && name !== node.name),
     acceptedIds: record.acceptedIds,
   });
   return record.baseline === undefined ? keepOnlyBoots(verdict) : verdict;

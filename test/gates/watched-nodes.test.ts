@@ -207,3 +207,15 @@ test('an empty kernel log causes no warning', () => {
   const cluster = build({ ...withKernelError, facts: { ...healthy, kernelErrors: knownValue([]) } });
   assert.deepEqual(listWatchedNodes(cluster, config())[0]?.verdict, { problems: [], warnings: [], accepted: [] });
 });
+
+test('does not suspect the kernel for a backup storage that all nodes lack while a node is dead', () => {
+  const storages = ['pve1', 'pve3'].map((name) => storage(name, 'nas', { shared: true, available: false, content: ['backup'] }));
+  const listHeadlines = (online: boolean): readonly string[] => {
+    const [pve1, pve3] = [node('pve1', { online, host: silent }), node('pve3', { facts: { ...healthy, kernel: kernel(current) } })];
+    const record = { ...stored, baseline: { ...baseline, storages: ['nas'] } };
+    const { problems, warnings } = judgeNodeByRecord(pve3, record, clusterState({ nodes: [pve1, pve3], storages }), config());
+    return [...problems, ...warnings].map(({ headline }) => headline);
+  };
+  assert.deepEqual(listHeadlines(true), ['storage nas is not available on any node']);
+  assert.deepEqual(listHeadlines(false), []);
+});

@@ -15,13 +15,17 @@ export function compareStorages(question: NodeHealthQuestion): readonly Differen
       const isDownEverywhere = rows.every((row) => row.storage !== storage || (row.shared && !row.available));
       // The run starts its stopped guests only after this comparison, and one of them may be the server.
       if (isDownEverywhere && question.hasStoppedGuests === true) return [];
-      if (isDownEverywhere && question.moment === 'later-run' && isUsedByUnchangedNode(storage, rows, question)) return [];
+      if (isDownEverywhere && question.moment === 'later-run' && hasOtherCause(storage, rows, question)) return [];
       const key = { kind: 'storage', names: [storage] } as const;
       return isVerified(question) && isDownEverywhere && isServerFault(storage, rows, question)
         ? { headline: `storage ${storage} is not available on any node`, key, weight: 'warning' }
         : { headline: `storage ${storage} is not available on ${node}`, key };
     }),
   );
+}
+
+function hasOtherCause(storage: string, rows: readonly StorageFacts[], question: NodeHealthQuestion): boolean {
+  return question.isOtherNodeOffline === true ? isServerFault(storage, rows, question) : isUsedByUnchangedNode(storage, rows, question);
 }
 
 /** If every node has the update, it may be what has cost them all the disks of their guests. */

@@ -19,6 +19,8 @@ export interface NodeHealthQuestion {
   readonly temporaryChanges?: readonly TemporaryChange[];
   /** The guests that are stopped with the run's knowledge. One of them may serve a storage or route to the time servers. */
   readonly hasStoppedGuests?: boolean;
+  /** Such a node, or one of its guests, may serve a storage. */
+  readonly isOtherNodeOffline?: boolean;
   /** True at the end of a run, when no further node depends on the answer. */
   readonly isRunEnding?: boolean;
   readonly acceptedIds?: readonly string[] | undefined;
