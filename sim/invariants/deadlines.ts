@@ -125,6 +125,12 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, processes, wor
         if (what !== undefined) return what;
         break;
       }
+      // So does a node that the timer skips.
+      case 'warned': {
+        const what = closeSteps(({ node }) => event.limit?.nodes.includes(node) === true, atMs);
+        if (what !== undefined) return what;
+        break;
+      }
       // The "after" hooks of a turn run once its last step has ended or failed, and have a timeout of their own.
       case 'hook.started': {
         const what = event.phase === 'after' ? closeSteps(({ node }) => node === event.subject.turn, atMs) : undefined;
