@@ -34,7 +34,9 @@ export const guestEvents = {
   'usb-device': defineGuestEvent(isMovableVm, nodeObstacle, attachDevice),
   'stale-lock': defineGuestEvent(isOrdinary, nodeObstacle, (life, guest) => {
     guest.lock = 'backup';
-    const effects = { preventsUpdate: [guest.title, guest.node], preventsBackup: [guest.title] };
+    // Its storage server must not stop under it, and so keeps its own node from rebooting.
+    const preventsRestart = life.world.guests.all.filter((server) => usesStorageServer(life, guest, server)).map(({ node }) => node);
+    const effects = { preventsUpdate: [guest.title, guest.node], preventsRestart, preventsBackup: [guest.title] };
     return life.beginCondition('obstacle', guest.title, 'has a stale lock', effects, () => (guest.lock = undefined));
   }),
   'ha-error': defineGuestEvent((_site, { ha }) => ha !== undefined, { days: [1, 14] }, failInHa),
@@ -88,13 +90,15 @@ export const guestEvents = {
   },
 } satisfies Record<string, EventKind>;
 
+function usesStorageServer({ world }: Life, guest: SimGuest, server: SimGuest): boolean {
+  const served = world.storages.all.filter(({ servedBy }) => servedBy === server.vmid).map(({ id }) => id);
+  return guest.disks.some(({ storage }) => served.includes(storage)) || needsUndeclared(guest, guest.node, server.vmid, world);
+}
+
 /** Nobody can tell from outside whether a server will still stop, so its clients stay off until the owner has restarted it. */
 async function restartStorageServer(life: Life, server: SimGuest, { text, atMs }: Occurrence): Promise<void> {
-  const { guests, storages, timers } = life.world;
-  const served = storages.all.filter(({ servedBy }) => servedBy === server.vmid).map(({ id }) => id);
-  const usesServer = (guest: SimGuest): boolean =>
-    guest.disks.some(({ storage }) => served.includes(storage)) || needsUndeclared(guest, guest.node, server.vmid, life.world);
-  const clients = guests.all.filter((guest) => !guest.up && usesServer(guest)).map(({ title }) => title);
+  const { guests, timers } = life.world;
+  const clients = guests.all.filter((guest) => !guest.up && usesStorageServer(life, guest, server)).map(({ title }) => title);
   if (clients.length === 0 || !text.includes(server.title)) return;
   const effects = { fromMs: atMs, needsPerson: true, preventsUpdate: [allNodes, ...clients] };
   const end = life.beginCondition('obstacle', server.title, 'may still stop under its clients', effects);

@@ -1,10 +1,14 @@
 /** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
+import { listGuestsToStopForStorageOutage } from '../../../../gates/storage-outage.ts';
+import type { TaskFacts } from '../../../../model/cluster/task.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
   willEvacuateGuest,
+  willTakeNodeOutOfService,
   buildReadFailureFinding,
   getSeverityOfGuestProblem,
   type PreflightCheck,
@@ -16,16 +20,10 @@ import {
 export const checkGuestLocks: PreflightCheck = (context) => {
   const { cluster } = context;
   if (!cluster.guests.known) return [];
-  const tasks = cluster.tasks.known ? cluster.tasks.value : [];
-  return cluster.guests.value.flatMap((guest): PreflightCheckFindings => {
+  const own = cluster.guests.value.flatMap((guest): PreflightCheckFindings => {
     if (guest.lock === undefined || guest.template || !isOnCheckedNode(guest, context)) return [];
     const title = formatGuestTitle(guest);
-    const tool = getGuestCliTool(guest.kind);
-    // The task of a backup job with several guests names none of them.
-    const task = tasks.find(
-      ({ id, type, node }) =>
-        id === String(guest.vmid) || (guest.lock === 'backup' && type === 'vzdump' && id === '' && node === guest.node),
-    );
+    const task = findLockingTask(guest, context);
     // A hibernated guest stays on its node with its lock until its owner resumes it.
     if (!mayGuestBeRunning(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
@@ -36,15 +34,54 @@ export const checkGuestLocks: PreflightCheck = (context) => {
         evidence: `task ${task.type} holds the lock; ${task.upid}`,
         advice: `wait for the task to finish, or stop it on ${guest.node}`,
       };
-    return {
-      severity: mayGuestBeRunning(guest) ? getSeverityOfGuestProblem(guest, context) : 'warning',
-      subject: title,
-      headline: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
-      evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
-      advice: `make sure that no task is using it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
-    };
+    const severity = mayGuestBeRunning(guest) ? getSeverityOfGuestProblem(guest, context) : 'warning';
+    return { severity, subject: title, ...describeStaleLock(guest, context) };
   });
+  // A guest that blocks its own node is reported only there.
+  const stale = cluster.guests.value.filter(
+    (guest) =>
+      guest.lock !== undefined &&
+      findLockingTask(guest, context) === undefined &&
+      !own.some(({ subject, severity }) => subject === formatGuestTitle(guest) && severity === 'blocker'),
+  );
+  return stale.length === 0 ? own : [...own, ...checkLockedStorageClients(stale, context)];
 };
+
+/** Otherwise the drain would stop the other clients, and keep them down while it waits for this one. */
+function checkLockedStorageClients(locked: readonly GuestFacts[], context: PreflightContext): readonly FindingWithoutCheckName[] {
+  const leaving = context.checkedNodes.filter(({ name }) => willTakeNodeOutOfService(name, context));
+  return leaving.flatMap((node) =>
+    listGuestsToStopForStorageOutage(node, context.cluster, context.config)
+      .filter((guest) => locked.includes(guest))
+      .map((guest): FindingWithoutCheckName => {
+        const lock = describeStaleLock(guest, context);
+        return {
+          severity: 'blocker',
+          subject: node.name,
+          ...lock,
+          evidence: `it must stop before its storage on ${node.name}; ${lock.evidence}`,
+        };
+      }),
+  );
+}
+
+/** The task of a backup job with several guests names none of them. */
+function findLockingTask(guest: GuestFacts, { cluster }: PreflightContext): TaskFacts | undefined {
+  return valueOrDefault(cluster.tasks, []).find(
+    ({ id, type, node }) => id === String(guest.vmid) || (guest.lock === 'backup' && type === 'vzdump' && id === '' && node === guest.node),
+  );
+}
+
+function describeStaleLock(
+  guest: GuestFacts,
+  { cluster }: PreflightContext,
+): Pick<FindingWithoutCheckName, 'headline' | 'evidence' | 'advice'> {
+  return {
+    headline: `${formatGuestTitle(guest)} on ${guest.node} is locked (${guest.lock ?? ''}), but no running task holds the lock`,
+    evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
+    advice: `make sure that no task is using it, then on ${guest.node}: ${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`,
+  };
+}
 
 export const checkGuestsCanBeMovedOrStopped: PreflightCheck = (context) => {
   const { guests } = context.cluster;
