@@ -62,8 +62,8 @@ const helps: readonly [argv: string, text: string][] = [
                             to undo them manually
       report [run]          show what a run did on each machine (default: the latest
                             run)
-      bundle [run]          write an archive for a bug report, with names, addresses
-                            and secrets removed
+      bundle [run]          write an archive for a bug report, without secrets,
+                            addresses or guest names; node names stay
 
     Set up guests, other machines and monitoring:
       guests [vmid...]      list guests and their pending updates, and print the

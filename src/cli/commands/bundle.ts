@@ -9,7 +9,7 @@ import type { CliSession } from '../session.ts';
 export function addSupportBundleCliCommand(program: Command, session: CliSession): void {
   program
     .command('bundle')
-    .description('write an archive for a bug report, with names, addresses and secrets removed')
+    .description('write an archive for a bug report, without secrets, addresses or guest names; node names stay')
     .argument('[run]', 'a run id, the start or end of one, or "latest" (default: a new check of the nodes, and the latest run)')
     .option('-o, --output <file>', 'write the archive to this file (default: ./proxroll-RUN.tar.gz or ./proxroll-check.tar.gz)')
     .action(async (name: string | undefined, { output }: { output?: string }) => {
