@@ -72,7 +72,7 @@ test('the problems reach the headline, the filter, the rows and the pages of the
 test('status names a doubt once, and an open page drops it when it is accepted', async (context) => {
   const site = await NightlySite.create(
     { 110: buildContainer('wiki', { pending: [securityFix] }) },
-    'guests.patch: { wiki: { snapshot: true } }',
+    'guests.patch: { wiki: { snapshot: keep } }',
   );
   const { world, disk } = site.program;
   const services = ['cron.service', 'dbus.service', 'ssh.service'];
@@ -85,10 +85,16 @@ test('status names a doubt once, and an open page drops it when it is accepted',
   const page = await serveProgramPages(site.program);
   context.after(() => page.close());
   assert.equal(count((await page.get('/')).body, 'no longer exists'), 1);
-  await site.program.calls(['updates', '110', '--accept']);
+  const { out: answer } = await site.program.calls(['updates', '110', '--accept']);
+  const { out: after } = await site.program.calls(['status']);
+  assert.deepEqual(
+    [count(answer, 'snapshot: keep'), count(after, '--accept'), count(after, 'left out'), count(after, 'no longer open')],
+    [1, 0, 0, 1],
+    answer + after,
+  );
   for (const [path, text] of disk.files) await page.store.write(path, text, 'passing');
   page.skip(10_000);
-  assert.doesNotMatch((await page.get('/')).body, /open problem|may be broken, since/);
+  assert.doesNotMatch((await page.get('/')).body, /open problem|may be broken, since|--accept|left out/);
 });
 
 for (const [cause, config] of [

@@ -28,6 +28,7 @@ import { withCurrentResumeDate } from '../../engine/safety/time-left.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
 import { isPlannedHold } from '../../model/cluster/hold.ts';
+import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 
 const watchHint = 'Watch it: proxroll status --follow';
 
@@ -120,7 +121,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         });
       else {
         if (isStarting) session.print(`The service has been started for this run, and is checking the cluster. ${watchHint}\n\n`);
-        session.print(formatRunStatus(state, clock.now(), session.textOptions(), earlier, problems));
+        session.print(formatRunStatus(markEndedDoubts(state, problems), clock.now(), session.textOptions(), earlier, problems));
         notes.forEach((note) => session.print(note));
         // The status of a drained node already says what scheduled runs do meanwhile.
         if (findDrainedNode(state) === undefined && lostDrain === undefined) printNextScheduledRun(session, nextRun);

@@ -92,7 +92,10 @@ async function acceptMachine(name: string | undefined, session: CliSession): Pro
     );
   if (!(await actions.acceptMachine(record.title)))
     throw new CommandRefusedError(`${record.title} was not accepted`, 'a run or a refresh is in progress', 'try again when it has ended');
-  session.print(`${record.title} is accepted as it is. A snapshot or backup that was kept for it goes with its next update.`);
+  session.print(`${record.title} is accepted as it is.`);
+  if ((record.copies ?? []).length === 0) return;
+  session.print('Its next update deletes the copy that proxroll made, but with snapshot: keep, a snapshot stays.');
+  session.print('To delete it yourself, see: proxroll changes');
 }
 
 function matchesProblemName({ machine, vmid }: MachineProblem, name: string): boolean {

@@ -29,6 +29,7 @@ import { listDueMachines } from '../journal/work-due.ts';
 import { readMachineRecords } from '../records/record-store.ts';
 import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 import { isTimerWithoutSchedule } from './update-queue.ts';
+import { findDoubt } from '../machines/remaining-work.ts';
 
 /** A schedule becomes stale this long after the start at which it should have succeeded again. For a weekly one, that makes 8 days. */
 const staleGraceMs = 86_400_000;
@@ -63,7 +64,8 @@ export async function readScheduleStatuses(
     const remaining = lastRun === undefined ? [] : listRemainingMachines(lastRun);
     const hasRemaining = lastRun !== undefined && remaining.length > 0;
     const byHand = hasRemaining ? await listMachinesPatchedByHand(store, headers, lastRun.beganAtMs, own.upgrade === 'none') : [];
-    const records = hasRemaining ? await readMachineRecords(store) : [];
+    const hasDoubt = lastRun?.warnings.some(({ isDoubt }) => isDoubt === true) === true;
+    const records = hasRemaining || hasDoubt ? await readMachineRecords(store) : [];
     const servedAtMs = isCaughtUp(remaining, byHand) ? lastRun?.lastAtMs : lastSuccessAtMs;
     const dueSinceMs = Math.max(servedAtMs ?? firstSeenAtMs, lastFullSuccess?.lastAtMs ?? -Infinity);
     const dueAtMs = Number.isFinite(dueSinceMs) ? findNextStartMs(times, config.time_zone, dueSinceMs) : undefined;
@@ -166,9 +168,14 @@ function hasProblemEnded(title: string, { plan }: RunState, records: readonly Ma
   return record?.unfinished?.length === 0 && listUnpassedTurns(record).length === 0;
 }
 
+function hasDoubtEnded(title: string, state: RunState, records: readonly MachineRecord[]): boolean {
+  const record = findMachineRecord(records, title);
+  return findDoubt(title, state) !== undefined && record !== undefined && listUnpassedTurns(record).length === 0;
+}
+
 function summarizeRun(state: RunState, patchedByHand: readonly string[], records: readonly MachineRecord[]): LastScheduleRun {
   const unpatched = (state.phase === 'finished' ? listUnpatchedMachines(state) : []).map((machine) =>
-    patchedByHand.includes(machine.subject) || (machine.preventsSuccess && hasProblemEnded(machine.subject, state, records))
+    patchedByHand.includes(machine.subject) || (machine.preventsSuccess ? hasProblemEnded : hasDoubtEnded)(machine.subject, state, records)
       ? { ...machine, isResolved: true as const }
       : machine,
   );

@@ -12,6 +12,7 @@ import { formatAge } from './components.ts';
 import { getRunOutcome, hasRunFailures } from '../../engine/journal/outcome.ts';
 import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
 import { isNoteReported, isTurnReported } from '../../report/status/repeated-problems.ts';
+import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 
 /** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
@@ -49,7 +50,7 @@ function isProminent(state: RunState, stored: WebUiStoredData, nowMs: number): b
 }
 
 function summarizeRun(state: RunState, { cache, problems }: WebUiStoredData) {
-  const { warnings, after, temporaryChanges } = state;
+  const { warnings, after, temporaryChanges } = problems.known ? markEndedDoubts(state, problems.value) : state;
   const open = problems.known ? problems.value : [];
   const isReported = open.some(({ machine }) => isTurnReported(open, machine, state.run));
   return cache('last-run', '', () => ({
