@@ -90,6 +90,53 @@ test('without a window, a blocked start waits for the next one', async () => {
   assert.deepEqual([await site.fire('04-05 04:00'), site.nextAttempt, site.wakeTime], [3, 'Sun 2026-05-03 04:00', undefined]);
 });
 
+/** Runs the hourly check, and the service if the check asks for it. Returns whether it did. */
+async function checkHourly(site: TimerSite, hour: string): Promise<boolean> {
+  await site.advanceTo(`${hour}:00`);
+  await site.type('notify plan');
+  const isRequested = site.program.disk.files.delete('lost-start');
+  if (isRequested) await site.fire(`${hour}:05`);
+  return isRequested;
+}
+
+const windowless = 'schedule: first sunday 04:00\nreboot: never\n';
+
+for (const [edit, before, day, retry] of [
+  ['added', windowless, '04-06', '04-12 04:00'],
+  ['added over a week later', windowless, '04-14', '04-19 04:00'],
+  ['moved', `${windowless}windows: 1st and 3rd sun 04:00-08:00\n`, '04-06', '04-12 04:00'],
+] as const)
+  test(`a blocked start is retried in a window that is ${edit}`, async () => {
+    const site = await TimerSite.make(before, cluster);
+    const repair = block(site);
+    assert.equal(await site.fire('04-05 04:00'), 3);
+    repair();
+    site.program.config = `${single}announce_runs: false\n`;
+    assert.deepEqual([await checkHourly(site, `${day} 12`), site.wakeTime, site.isPatched], [true, retry, false]);
+    assert.equal(await checkHourly(site, `${day} 13`), false);
+    assert.deepEqual([await site.fire(retry), site.isPatched, site.wakeTime], [0, true, undefined]);
+  });
+
+test('removing the window starts nothing, and restoring it brings the retry back', async () => {
+  const site = await TimerSite.make(single, cluster);
+  const repair = block(site);
+  await site.fire('04-05 04:00');
+  repair();
+  site.program.config = windowless;
+  await site.fire('04-06 11:00');
+  assert.deepEqual([await checkHourly(site, '04-06 12'), site.wakeTime, site.isPatched], [false, undefined, false]);
+  site.program.config = single;
+  assert.deepEqual([await checkHourly(site, '04-06 13'), site.wakeTime, site.isPatched], [true, '04-12 04:00', false]);
+});
+
+test('a new window does not make up for a start that was not approved', async () => {
+  const site = await TimerSite.make(windowless + approved);
+  await site.fire('04-05 04:00');
+  site.program.config = single + approved;
+  await site.type('approve --yes');
+  assert.deepEqual([await checkHourly(site, '04-06 12'), site.wakeTime], [false, undefined]);
+});
+
 test('a hold ends the retries that meet it, and so does a run by hand', async () => {
   const [held, manual] = [await TimerSite.make(single, cluster), await TimerSite.make(single, cluster)];
   for (const site of [held, manual]) {

@@ -273,6 +273,19 @@ test('a waiting run follows an edit of its windows', async () => {
   assert.equal(site.countNewKernels(), 2);
 });
 
+test('the hourly check starts the service if a waiting run would sleep through its moved window', async () => {
+  const { program, waitUntil } = await createWaitingSite();
+  await waitUntil('08T01:00');
+  program.nextStartMs = at('08T04:00');
+  const requestsStart = async (): Promise<boolean> => {
+    await program.calls(['notify', 'plan']);
+    return program.disk.files.has('lost-start');
+  };
+  assert.equal(await requestsStart(), false);
+  program.config = program.config.replace('sun 05:00-05:45', 'sun 02:00-05:45');
+  assert.equal(await requestsStart(), true);
+});
+
 test('the metrics show a waiting run that another has passed, until a cancellation clears the way for manual work', async () => {
   const site = await createWaitingSite();
   await site.fireTimer('02T04:00');

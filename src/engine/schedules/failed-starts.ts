@@ -17,6 +17,7 @@ import { readClusterHoldFile } from '../safety/cluster-hold.ts';
 import { readScheduleQueue, saveScheduleQueue, saveWakeTime } from './queue.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from './timer-state.ts';
 import { readResumeMarker } from '../journal/stored-runs.ts';
+import { isWakeTimeOutdated } from './wake-check.ts';
 
 /** `share/report-failure` adds a line for each failure: its time in seconds since 1970, and what the service has logged. */
 const path = 'failed-starts';
@@ -86,8 +87,8 @@ export async function listUnreportedStarts(environment: ScheduleEnvironment): Pr
 }
 
 /**
- * Has the service started if a start was lost, because the timer may not fire again for a month. The first call only notes from when on
- * the starts count. The service must be inactive.
+ * Has the service started if a start was lost or a window would pass unused, because the timer may not fire again for a month. The first
+ * call only notes from when on the starts count. The service must be inactive.
  */
 export async function watchForLostStarts(environment: ScheduleEnvironment): Promise<void> {
   const { store, clock } = environment.ports;
@@ -97,7 +98,10 @@ export async function watchForLostStarts(environment: ScheduleEnvironment): Prom
     const checkedAtMs = getFreshSinceMs(clock.now(), valueOrDefault(delay, 0));
     const hasFreshStart = addDueStarts({ waiting: [] }, environment.config, checkedAtMs, clock.now() + 60_000).due.length > 0;
     if (!hasFreshStart) await saveScheduleQueue(store, { checkedAtMs, waiting: [], unserved: [] });
-  } else if ([...(await readFailedStarts(store, environment.config)), ...(await listUnreportedStarts(environment))].length > 0) {
+  } else if (
+    [...(await readFailedStarts(store, environment.config)), ...(await listUnreportedStarts(environment))].length > 0 ||
+    (await isWakeTimeOutdated(environment))
+  ) {
     await saveWakeTime(store, [0], clock.now());
     await store.write(lostStartMarkerPath, '');
   }

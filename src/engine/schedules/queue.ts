@@ -67,6 +67,11 @@ export async function hasWakeTime(store: StateStore): Promise<boolean> {
   return (await store.read(wakeTimePath)) !== undefined;
 }
 
+/** Returns 0 if no time is stored. */
+export async function readWakeTimeMs(store: StateStore): Promise<number> {
+  return Number(await store.read(wakeTimePath)) * 1000 || 0;
+}
+
 /** Stores the next of these times. A past time sets no timer, but makes the service check again when `proxroll.timer` is started. */
 export async function saveWakeTime(store: StateStore, timesMs: readonly number[], nowMs: number): Promise<void> {
   const nextMs = Math.min(...timesMs.filter((ms) => ms > nowMs));
