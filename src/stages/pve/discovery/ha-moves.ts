@@ -5,12 +5,28 @@ import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../mode
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
+import { listInheritedGuests } from '../../../model/run/rollback.ts';
 import { listHaServices } from './ha-settled.ts';
 
-/** Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance. */
+/**
+ * Returns the HA services that ran on the node when its maintenance began, and those that a rollback has to bring back for the run that it
+ * has replaced. An older release that started the maintenance has recorded none.
+ */
 export function getHaServicesBeforeMaintenance(node: string, run: RunState): ReadonlySet<string> {
   const services = getStepRecoveryData(run, buildNodeStepId(node, 'maintenance-on'))?.['services'];
-  return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
+  return new Set([...(Array.isArray(services) ? (services as readonly string[]) : []), ...listInheritedHaServices(node, run)]);
+}
+
+function listInheritedHaServices(node: string, { rollback }: RunState): readonly string[] {
+  return listInheritedGuests(rollback).flatMap(({ kind, home, guest, vmid }) =>
+    kind === 'ha-moved' && home === node ? getHaServiceId({ kind: guest, vmid }) : [],
+  );
+}
+
+/** A rollback has the HA manager move the guests that it has inherited, even if it needs no maintenance of its own. */
+function findInheritedHaTurn(run: RunState): string | undefined {
+  const node = run.rollback?.node;
+  return node !== undefined && listInheritedHaServices(node, run).length > 0 ? node : undefined;
 }
 
 /** Returns false if an older release began the maintenance, or if a resumed run has requested it again after some guests had left. */
@@ -54,7 +70,7 @@ export function listGuestsOfHaMaintenance(node: string, run: RunState, cluster: 
 }
 
 export function listNewHaMoves(run: RunState, cluster: ClusterState): readonly RunEvent[] {
-  const turn = findOpenHaMaintenanceTurn(run)?.node;
+  const turn = findOpenHaMaintenanceTurn(run)?.node ?? findInheritedHaTurn(run);
   if (turn === undefined) return [];
   // A move that the HA manager has begun goes on after the run has told it to ignore the guest.
   const ignoredVmids = run.temporaryChanges.flatMap((change) =>
