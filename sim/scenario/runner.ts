@@ -236,7 +236,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
         return;
       case 'accepts':
       case 'ignores-windows':
-        if (action.kind === 'accepts') accept = action.ids;
+        // A run remembers what was accepted. A refused start does not, so its advice is to add the option to the command.
+        if (action.kind === 'accepts') accept = journal.length === 0 ? [...new Set([...(accept ?? []), ...action.ids])] : action.ids;
         else ignoreWindows = true;
         // At the start of a scenario, the first process is about to be started anyway.
         if (agent.starts > 0) person({ kind: 'resumes' });
