@@ -10,3 +10,8 @@ for (const seed of [3, 24, 35])
     assert.deepEqual(wrong, []);
     assert.ok(rehearsal.history.journal.filter(({ event }) => event.type === 'run.began').length > 1);
   });
+
+test('a seed may end with the run that its operator has cancelled', async () => {
+  const { wrong, rehearsal } = await runSchedulesSeed(996029898, runProxrollAgent);
+  assert.deepEqual([wrong, rehearsal.ending.kind], [[], 'abandoned']);
+});
