@@ -95,3 +95,30 @@ test('a container that has arrived since the approval costs only the reboot of i
   await until(24);
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
+
+test('the reminders of a missed start that had no approval end once the next one is approved', async () => {
+  const { program, until, type, messages, repositories } = await installUnattended(
+    { nodes: { pve1: { pending: [{ name: 'nano', to: '9' }] } } },
+    '',
+    `guests.patch: { type:ct: true }
+schedules:
+  wiki: { schedule: [sun 03:00], targets: [type:ct] }
+  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans }`,
+  );
+  const { config } = program;
+  await type('approve --yes --schedule monthly');
+  await until(11);
+  repositories.publishSecurityFix('sudo');
+  await until(37);
+  program.config = `${config}\npolcy: shutdown`;
+  await until(38);
+  program.config = config;
+  await until(53);
+  assert.match(JSON.stringify(messages.splice(0)), /has not made up for a missed start/);
+  assert.equal((await type('approve --yes --schedule monthly')).exit, 0);
+  await until(61);
+  assert.deepEqual(
+    messages.filter(({ kind }) => kind === 'problems'),
+    [],
+  );
+});

@@ -14,7 +14,7 @@ import type { Alert } from '../../notifications/alerts.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from './plan-cluster.ts';
-import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
+import { readNextAttempt, type NextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
 
 /**
@@ -52,7 +52,7 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
     const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
     return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: parseAdviceSteps(blocker.advice) };
   }
-  if (await wasApprovedTooLate(runtime, schedule)) return undefined;
+  if (await wasApprovedTooLate(runtime, alert, next)) return undefined;
   return {
     ...alert,
     label: 'has not made up for a missed start',
@@ -63,10 +63,12 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
 }
 
 /** A start without approval is not made up for. Whoever has approved the next one was given its date, and has nothing left to do. */
-async function wasApprovedTooLate({ ports: { store } }: Runtime, schedule: string): Promise<boolean> {
+async function wasApprovedTooLate({ ports: { store } }: Runtime, alert: Alert, next: NextAttempt | undefined): Promise<boolean> {
+  const { schedule = defaultScheduleName, sinceMs } = alert;
   const start = await readLastStartAttempt(store, schedule);
-  if (start?.findings.some(({ check }) => check === 'approval') !== true) return false;
-  return ((await readApproval(store, schedule))?.atMs ?? 0) > start.atMs;
+  // A start that was missed for another reason has never looked for its approval.
+  if (next?.isRetry !== false && start?.findings.some(({ check }) => check === 'approval') !== true) return false;
+  return ((await readApproval(store, schedule))?.atMs ?? 0) > Math.max(sinceMs, start?.atMs ?? 0);
 }
 
 async function listBlockers(base: Runtime, schedule: string): Promise<readonly Finding[]> {
