@@ -19,6 +19,8 @@ export interface Call {
   /** How often `run` has been called. */
   readonly runs: number;
   readonly memo: StepCrashRecoveryData | undefined;
+  /** Only `dependencies` gets this. */
+  readonly hadNoEffect?: boolean | undefined;
   readonly subject: ScriptedStep;
 }
 
@@ -112,7 +114,10 @@ export class ScriptedStep {
       ...(remember && { remember: () => this.#call('remember', remember) }),
       ...(recheck && { recheck: () => this.#call('recheck', recheck) }),
       ...(needsRecheck === undefined ? {} : { needsRecheck: () => Promise.resolve(needsRecheck) }),
-      ...(dependencies && { dependencies: (_step, memo) => this.#call('dependencies', dependencies, memo) }),
+      ...(dependencies && {
+        dependencies: (_step, memo, _context, hadNoEffect) =>
+          this.#call('dependencies', (call) => dependencies({ ...call, hadNoEffect }), memo),
+      }),
       run: async (_step, memo) => void (await this.#call('run', run, memo)),
       probe: (_step, memo) => this.#call('probe', probe, memo),
       onTimeout: ({ node }, evidence, advice = 'check it') => ({

@@ -17,8 +17,9 @@ export async function findDependencyObstacle(
   step: Step,
   remembered: StepCrashRecoveryData,
   context: RunContext,
+  hadNoEffect?: boolean,
 ): Promise<Obstacle | undefined> {
-  const verdict = assessMachineDowntime(await readDependencies(step, remembered, context));
+  const verdict = assessMachineDowntime(await readDependencies(step, remembered, context, hadNoEffect));
   if (verdict.kind === 'proceed') return undefined;
   // These steps restart guests, and a backup that such a guest serves or is locked by gets as much time as it does in a drain.
   const restartsGuests = ['maintenance-on', 'maintenance-off', 'canary'].includes(step.kind);
@@ -37,11 +38,12 @@ async function readDependencies(
   step: Step,
   remembered: StepCrashRecoveryData,
   context: RunContext,
+  hadNoEffect?: boolean,
 ): Promise<readonly QueryResult<MachineDependency>[]> {
   const { handler } = getStepHandler(step, context.runtime.stages);
   if (handler.dependencies === undefined) throw new Error(`${step.id} takes a machine down, but does not report what depends on it`);
   try {
-    return await handler.dependencies(step, remembered, context);
+    return await handler.dependencies(step, remembered, context, hadNoEffect);
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return [unknownValue(error.message)];

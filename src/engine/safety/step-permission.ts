@@ -43,8 +43,13 @@ export interface StepAttempt {
 export async function waitUntilStepAllowed(attempt: StepAttempt, context: RunContext): Promise<StepCrashRecoveryData> {
   const { step } = attempt;
   const conditions = getConditions(step, attempt.progress, context);
+  const hadNoEffect = attempt.progress === 'without-effect';
   const waitFor = (memo: StepCrashRecoveryData | undefined): Promise<boolean> =>
-    waitForObstaclesToClear(step.node, () => findObstacle(step, conditions, memo, context), withAllowedRequests(conditions, context));
+    waitForObstaclesToClear(
+      step.node,
+      () => findObstacle(step, conditions, memo, context, hadNoEffect),
+      withAllowedRequests(conditions, context),
+    );
   const confirm = async (isStale: boolean): Promise<StepCrashRecoveryData> => {
     if (isStale) {
       await assertNotHalted(step, conditions, context);
@@ -95,6 +100,7 @@ async function findObstacle(
   conditions: StepConditions,
   memo: StepCrashRecoveryData | undefined,
   context: RunContext,
+  hadNoEffect?: boolean,
 ): Promise<Obstacle | undefined> {
   await assertNotHalted(step, conditions, context);
   if (conditions.needsAdmission) await admitGuestsOfStep(step, context.getClusterState(), context);
@@ -102,7 +108,7 @@ async function findObstacle(
   const obstacle =
     alert ??
     (conditions.needsHealthyNodes ? await context.runtime.stages.nodes.findUnhealthyNode(step, context) : undefined) ??
-    (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context) : undefined);
+    (conditions.asksDisruptionGate && memo !== undefined ? await findDependencyObstacle(step, memo, context, hadNoEffect) : undefined);
   await assertNotHalted(step, conditions, context);
   return obstacle;
 }

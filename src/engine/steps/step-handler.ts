@@ -21,8 +21,10 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
   /**
    * Lists what currently depends on the machines that the step takes down. The list is empty if they have already restarted. The executor
    * calls this before each attempt, so every step for which `isGatedStep` is true must implement it.
+   *
+   * @param hadNoEffect - True if the step has started, but is known to have changed nothing.
    */
-  dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]>;
+  dependencies?(step: S, remembered: R, context: RunContext, hadNoEffect?: boolean): Promise<readonly QueryResult<MachineDependency>[]>;
   /** Waits before each attempt, outside the step's deadline, until the machine can accept it. Returns true if it had to wait. */
   waitUntilReady?(step: S, context: RunContext): Promise<boolean>;
   /** Repeats the checks that came before the step, if its start was delayed by more than a minute or `needsRecheck` says so. */

@@ -16,12 +16,12 @@ const steps = {
   'update-app': withStorageConsumerCheck(common['update-app']),
 };
 
-/** The plan skips a guest that stores the disks of a running guest, but that guest may start later. A step that has begun is finished. */
+/** The plan skips a guest that stores the disks of a running guest, but that guest may start later. A step that has had an effect is finished. */
 function withStorageConsumerCheck(handler: MachineStepHandler): MachineStepHandler {
   return {
     ...handler,
-    dependencies: async (step, _memo, context) =>
-      context.state().steps.get(step.id)?.status === 'in-flight' ? [] : await readGuestsStoredOnMachine(step, context),
+    dependencies: async (step, _memo, context, hadNoEffect = false) =>
+      context.state().steps.get(step.id)?.status === 'in-flight' && !hadNoEffect ? [] : await readGuestsStoredOnMachine(step, context),
   };
 }
 

@@ -189,6 +189,16 @@ test("finishes a machine's turn outside the window only if its upgrade has begun
   assert.deepEqual(await subject.execute(), ['done', 0]);
 });
 
+test('tells the disruption gate whether the earlier attempt had no effect', async () => {
+  const seen: unknown[] = [];
+  const subject = await planReboot({
+    dependencies: ({ hadNoEffect }) => (seen.push(hadNoEffect), []),
+    probe: ({ runs }) => (runs === 1 ? { yes: false, evidence: 'nothing has changed', again: true, hadNoEffect: true } : { yes: true }),
+  });
+  await subject.execute();
+  assert.deepEqual(seen, [false, true]);
+});
+
 test('lets a handler confirm the conditions with the journaled values, without waiting', async () => {
   const subject = await planReboot({ dependencies: ({ memo, atS }) => (memo?.['bootId'] === 'b7' && atS === 0 ? [] : busyBackupServer) });
   const { harness, step } = subject;

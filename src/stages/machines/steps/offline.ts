@@ -132,9 +132,9 @@ export function addClientCheckBeforeRollback(inner: MachineStepHandler): Machine
 export function wrapStepWithStorageServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
-    dependencies: async (step, memo, context) => {
+    dependencies: async (step, memo, context, hadNoEffect = false) => {
       if (context.state().steps.get(step.id)?.status === 'in-flight' && !(await isServing(step, context)))
-        return (await inner.dependencies?.(step, memo, context)) ?? [];
+        return (await inner.dependencies?.(step, memo, context)) ?? (hadNoEffect ? readGuestsStoredOnMachine(step, context) : []);
       return [
         ...(await (inner.dependencies?.(step, memo, context) ?? readGuestsStoredOnMachine(step, context))),
         ...(wasTakenOffline(step, context) ? [await readClients(step, context)] : []),
