@@ -99,11 +99,12 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
           const isAsPlanned = set.changes.every((change) => wanted.includes(change));
           return buildUpgradeSuccess(set, isAsPlanned ? set : revisePackageSet(set, { ...now, changes: wanted, removals: set.removals }));
         }
-        if (job.kind === 'absent') return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true };
+        const isUntouched = remaining.length === wanted.length;
+        if (job.kind === 'absent')
+          return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true, hadNoEffect: isUntouched };
         if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
           return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
-        const isUntouched = remaining.length === wanted.length;
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,
           evidence: job.kind === 'failed' ? job.cause : 'no error was reported',

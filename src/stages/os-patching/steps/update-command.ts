@@ -77,7 +77,7 @@ export const runUpdateCommandHandler = defineMachineStep(
         });
       if (job.kind !== 'absent') return reportEndedJob(step, job, baseline, context);
       if (findUnchangedCommand(step, context) !== undefined)
-        return { yes: false, evidence: 'the update command has not started', again: true, timeoutCode: 'check.blocked' };
+        return { yes: false, evidence: 'the update command has not started', again: true, hadNoEffect: true, timeoutCode: 'check.blocked' };
       const change = usesRecipe(step, context)
         ? 'it was edited, or a new version of proxroll changed its recipe,'
         : 'it was changed or removed';
