@@ -51,7 +51,7 @@ export function listOverdueFixes(seen: Observations): readonly Exposure[] {
   });
 }
 
-export function getDueMs(seen: Observations, exposure: Exposure): number {
+function getDueMs(seen: Observations, exposure: Exposure): number {
   const { machine, fromMs, needsApproval } = exposure;
   const day = listPassedSundays(seen, exposure).find((sunday) => !needsApproval || isApprovedOn(seen, exposure, sunday));
   const windowEndMs = day === undefined ? Infinity : getWindowStartMs(day) + windowMs;

@@ -1,6 +1,6 @@
 /** Judges the messages of a year by what happened in the world. */
 import { dayMs, formatLocalTime, getDayNumber, hourMs, isFirstSunday, minuteMs, toInstantMs } from './local-time.ts';
-import { describeExposure, getDueMs, isApprovalOutdated, listOverdueFixes } from './fix-rules.ts';
+import { describeExposure, isApprovalOutdated, listOverdueFixes } from './fix-rules.ts';
 import {
   allMachines,
   holdsAt,
@@ -80,7 +80,9 @@ function namesFurtherMachine({ subject, writtenAtMs: atMs }: ReceivedMessage, { 
 
 /** A machine whose approved fix has missed its window has a problem, even after the cause has ended. */
 function namesMissedFix({ text, writtenAtMs: atMs }: ReceivedMessage, seen: Observations): boolean {
-  return seen.exposures.some((fix) => fix.needsApproval && holdsAt(fix, atMs) && text.includes(fix.machine) && getDueMs(seen, fix) < atMs);
+  const lastRunMs = seen.starts.filter((start) => !isNightly(seen, start.schedule) && start.atMs < atMs).at(-1)?.atMs ?? 0;
+  const wasApproved = ({ fromMs }: Interval): boolean => seen.approvalsMs.some((ms) => ms > fromMs && ms < lastRunMs);
+  return seen.exposures.some((fix) => fix.needsApproval && holdsAt(fix, atMs) && text.includes(fix.machine) && wasApproved(fix));
 }
 
 /** Only the next attempt can show that an update works again. */

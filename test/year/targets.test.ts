@@ -196,7 +196,8 @@ test('does not expect an approved version that Debian has replaced before the wi
 });
 
 test('allows a weekly reminder once an approved fix has missed its window', async () => {
-  const misses = await listMisses(({ exposures, approvalsMs, messages }) => {
+  const misses = await listMisses(({ exposures, approvalsMs, messages, starts }) => {
+    starts.push(buildStart('monthly', 'began', 10, '04:00'));
     approvalsMs.push(toInstantMs(6, '09:00'));
     exposures.push(buildExposure('pve1', 4, 38, true), buildExposure('pve1', 8, 38, true));
     messages.push(...[9, 11, 18, 19, 25].map((day) => buildMessage(day, 'pve1')));
