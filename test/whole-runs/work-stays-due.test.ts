@@ -31,7 +31,7 @@ test('an upgrade without a reboot is not blamed for a pool that has degraded sin
 
 for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
   test(`a start that passes during a pause stays due after the resumed run, ${patch === '' ? 'without' : 'with'} guests`, async () => {
-    const { world, until, type, repositories } = await install(
+    const { world, until, type, repositories, messages } = await install(
       {
         nodes: { pve1: {}, pve2: { pending: [{ name: 'nano', to: '9' }] }, pve3: {} },
       },
@@ -45,8 +45,14 @@ for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
     await until(17);
     apt.failing.clear();
     apt.repair();
+    messages.length = 0;
     assert.equal((await type('resume --now')).exit, 0);
     await until(18);
+    assert.deepEqual(
+      messages.map(({ kind, severity }) => `${kind} ${severity}`),
+      ['finished warning'],
+    );
+    assert.match(JSON.stringify(messages[0]?.facts), /missed a scheduled start.*proxroll run --schedule monthly --now/);
     assert.match((await type('status')).output, /problem of pve2: not patched/);
     await until(20);
     assert.doesNotMatch((await type('status')).output, /problem of|updates? pending/);

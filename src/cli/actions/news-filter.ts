@@ -110,7 +110,10 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
     filterResult: async (message, state, delivery) => {
       const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
       const changes = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
-      const isShown = ({ run, source }: Alert): boolean => source === 'result' || (run === state.run && message.severity !== 'info');
+      // Its turns have left nothing, so the result of a run that has missed a start would otherwise read like an all-clear.
+      const addsProblems = state.hasMissedStart === true && delivery !== 'sent';
+      const isShown = ({ run, source }: Alert): boolean =>
+        source === 'result' || (run === state.run && (addsProblems || message.severity !== 'info'));
       const others = { ...changes, begun: changes.begun.filter((alert) => !isShown(alert)) };
       if (delivery === 'sent') return describe(message, others);
       const shown = changes.begun.filter((alert) => isShown(alert) && !followsKnownProblem(alert, state));
@@ -121,8 +124,10 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const isStillBlocked = state.nodeLimits !== undefined && !hasChangedMachine(state) && changes.ended.length === 0;
       // The outcome of a run already begins with its failed machines.
       const news = hasNewError ? undefined : formatNews(shown, changes.ended);
+      const added = addsProblems ? describe(message, { begun: shown, ended: [], unwatched: [], reminders: [] }) : [];
       const result: NotificationMessage = {
         ...message,
+        facts: [...added.flatMap(({ facts }) => facts), ...message.facts],
         // A known problem is still listed, but alarms nobody again.
         severity: hasNewError ? message.severity : shown.length > 0 ? 'warning' : 'info',
         ...(news === undefined ? {} : { news: isFrequent ? news : `${news}; ${message.outcome}` }),
