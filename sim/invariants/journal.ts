@@ -98,9 +98,13 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !journal.some(({ event }) => event.type === 'change.made' && event.change.kind === 'ha-maintenance' && event.change.node === node));
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !isOperatorMaintenance(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
+  const isBlockOfPausedRun = (node: string): boolean =>
+    atStart.maintenance.includes(node) &&
+    !journal.some(({ event }) => event.type === 'change.made' && event.change.kind === 'lrm-blocked' && event.change.node === node);
   const blocked = world.nodes.find(
     ({ name, files }) =>
       [...files.keys()].some((path) => path.includes('/pve-ha-lrm.service.d/')) &&
+      !isBlockOfPausedRun(name) &&
       !unreverted.includes(getReportedName({ kind: 'lrm-blocked', node: name })),
   );
   if (blocked !== undefined) return `pve-ha-lrm is still blocked on ${blocked.name}`;
