@@ -84,8 +84,12 @@ test("an earlier release's approval does not cover a guest that its plan never n
   program.disk.files.set('approved.json', JSON.stringify({ digest: '0123456789ab', atMs: 0 }));
   program.startedByTimer = true;
   await program.runs();
-  assert.match(program.log.replaceAll(/\s+/g, ' '), /has changed since plan 0123456789ab was approved.*seen: pve2: shuts down vm 101/);
-  assert.deepEqual(program.events, []);
+  assert.match(program.log, /skips the drain and reboot of pve2: the approved plan does not cover this interruption of vm 101/);
+  const disruptions = ['guest.stopped', 'migration.started', 'node.asked-to-reboot'];
+  assert.deepEqual(
+    program.world.log.entries.filter(({ event }) => disruptions.includes(event.type)),
+    [],
+  );
 });
 
 test('a confirmed run does not install a package that was published while the prompt was open', async () => {
