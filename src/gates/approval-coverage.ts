@@ -65,6 +65,8 @@ export function findUnapprovedNodeLimit(plan: Plan, config: Pick<Config, 'approv
   for (const turn of plan.nodePlans) {
     const titles = listDisruptedGuests(turn).flatMap((guest) => (isDisruptionCovered(guest, announced) ? [] : guest.title));
     if (titles.length === 0 || isNodeLeftAlone(config, turn.node)) continue;
+    // A further node refuses the start, whichever guests it has.
+    if (!approvedPlan.nodePlans.some(({ node }) => node === turn.node)) return undefined;
     return {
       nodes: [turn.node],
       // Some packages need a drain even without a reboot.
