@@ -62,7 +62,7 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
   };
 }
 
-/** A start without approval is not made up for. Whoever has approved the next one was given its date, and has nothing left to do. */
+/** An unapproved start is not retried. Once the next start is approved, the owner needs no reminder. */
 async function wasApprovedTooLate({ ports: { store } }: Runtime, alert: Alert, next: NextAttempt | undefined): Promise<boolean> {
   const { schedule = defaultScheduleName, sinceMs } = alert;
   const start = await readLastStartAttempt(store, schedule);
