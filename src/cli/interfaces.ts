@@ -344,6 +344,8 @@ export interface CliActions {
   liftRejections(isLifted: (rejection: Rejection) => boolean): Promise<readonly Rejection[]>;
   readOpenProblems(): Promise<readonly MachineProblem[]>;
   readMachineRecords(): Promise<readonly MachineRecord[]>;
+  /** Returns the records without the snapshots and backups that the cluster no longer has. */
+  omitDeletedCopies(records: readonly MachineRecord[]): Promise<readonly MachineRecord[]>;
   /** Reads the stored inventory. It is unknown if the file is missing or damaged. */
   readInventory(): Promise<QueryResult<Inventory>>;
   /**

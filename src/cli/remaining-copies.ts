@@ -9,7 +9,9 @@ import { getGuestCliTool } from '../model/guests/guest.ts';
 import { formatTitledBlock, wrapAdvice } from '../report/terminal/text-layout.ts';
 
 export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
-  const records = await actions.readMachineRecords();
+  const recorded = (await actions.readMachineRecords()).filter(({ copies = [] }) => copies.length > 0);
+  if (recorded.length === 0) return;
+  const records = await actions.omitDeletedCopies(recorded);
   const format = (advice: string): readonly string[] => wrapAdvice('  ', advice, session.textOptions().width);
   const lines = [
     ...formatTitledBlock('proxroll has left these snapshots. To delete one:', records.flatMap(listSnapshotRemovals).flatMap(format)),

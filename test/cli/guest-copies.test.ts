@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SimBackup } from '../../sim/cluster/backups.ts';
 import type { GuestSpec, StorageSpec } from '../../sim/world/spec.ts';
-import { readOpenProblems } from '../../src/engine/records/record-store.ts';
+import { readMachineRecords, readOpenProblems } from '../../src/engine/records/record-store.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 import { findSandboxRefusal } from '../../sim/runtime/sandbox.ts';
 
@@ -150,6 +150,7 @@ test('the backup of a destroyed guest is listed until the user deletes it', asyn
   world.backups.remove(listOwn()[0] ?? assert.fail('it was deleted'), 'deleted', 'user');
   await run(works);
   assert.doesNotMatch((await program.calls(['changes'])).out, /media/);
+  assert.doesNotMatch(JSON.stringify(await program.clock.drive(readMachineRecords(program.disk.open()))), /\(media\)/);
 });
 
 test('snapshot: keep leaves the newest snapshot of a failed update to the user', async () => {
@@ -200,4 +201,20 @@ test('the backups that 0.7.0 could not delete on its own node go by themselves',
   world.execute = execute;
   await run(works);
   assert.deepEqual([listDays(), await readProblem()], [[7], '']);
+});
+
+test('changes stops listing a backup as soon as the user has deleted it', async () => {
+  const { program, world, run, listOwn } = await createSite();
+  await run(works);
+  assert.match((await program.calls(['changes'])).out, /pvesm free usb:/);
+  world.backups.remove(listOwn()[0] ?? assert.fail('it was deleted'), 'deleted', 'user');
+  assert.equal((await program.calls(['changes'])).out.trim(), 'No temporary changes are in place.');
+});
+
+test('changes stops listing a snapshot as soon as the user has deleted it', async () => {
+  const { program, world, run } = await createSite('snapshot: keep');
+  await run(fails);
+  const [command = ''] = /pct delsnapshot 121 \S+/.exec((await program.calls(['changes'])).out) ?? [];
+  await program.clock.drive(world.execute(world.node('pve1'), command.split(' ')));
+  assert.equal((await program.calls(['changes'])).out.trim(), 'No temporary changes are in place.');
 });

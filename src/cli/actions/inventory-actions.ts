@@ -10,6 +10,7 @@ import type { RunListener } from '../../notifications/run-listener.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
+import { omitDeletedCopies } from '../../inventory/problems/existing-copies.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
@@ -24,11 +25,15 @@ export function createInventoryActions(
   listener: RunListener,
   isServiceActive: () => Promise<boolean>,
   onRefreshed: () => Promise<void>,
-): Pick<CliActions, 'readInventory' | 'readMachineRecords' | 'readOpenProblems' | 'refreshInventory' | 'acceptMachine'> {
+): Pick<
+  CliActions,
+  'readInventory' | 'readMachineRecords' | 'omitDeletedCopies' | 'readOpenProblems' | 'refreshInventory' | 'acceptMachine'
+> {
   const { store } = runtime.ports;
   return {
     readInventory: () => readInventory(store),
     readMachineRecords: () => readMachineRecords(store),
+    omitDeletedCopies: (records) => omitDeletedCopies(records, runtime),
     readOpenProblems: () => readOpenProblems(store),
     acceptMachine: async (title) =>
       !(await isServiceActive()) &&

@@ -2,6 +2,7 @@
 import type { Runtime } from '../../engine/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
+import type { GuestCopy } from '../../model/records/guest-copy.ts';
 import { listHeldCopies } from '../../model/records/held-copies.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
@@ -11,19 +12,31 @@ import { queryBackups } from '../../stages/os-patching/backup/plan-backup.ts';
 export async function findMissingBackups(
   records: readonly MachineRecord[],
   cluster: ClusterState,
-  { ports }: Runtime,
+  runtime: Runtime,
 ): Promise<ReadonlyMap<string, boolean>> {
   const missing = new Map<string, boolean>();
   for (const record of records.filter((one) => listOpenProblems([one]).length > 0))
-    for (const { name, backup } of listHeldCopies(record)) {
-      if (name === undefined || backup === undefined || record.guest === undefined) continue;
-      const row = valueOrDefault(cluster.storages, []).find(
-        ({ storage, node, shared, available }) => available && storage === backup.storage && (shared || node === backup.node),
-      );
-      const listed = row && (await queryBackups({ node: row.node, vmid: record.guest.vmid }, row.storage, cluster, ports));
-      if (listed?.known === true) missing.set(name, !listed.value.some(({ volume, isCorrupt }) => volume === name && isCorrupt !== true));
+    for (const copy of listHeldCopies(record)) {
+      const state = await findRecordedBackup(record, copy, cluster, runtime);
+      if (copy.name !== undefined && state !== 'unknown') missing.set(copy.name, state !== 'intact');
     }
   return missing;
+}
+
+export async function findRecordedBackup(
+  { guest }: MachineRecord,
+  { name, backup }: GuestCopy,
+  cluster: ClusterState,
+  { ports }: Runtime,
+): Promise<'intact' | 'corrupt' | 'gone' | 'unknown'> {
+  if (name === undefined || backup === undefined || guest === undefined) return 'unknown';
+  const row = valueOrDefault(cluster.storages, []).find(
+    ({ storage, node, shared, available }) => available && storage === backup.storage && (shared || node === backup.node),
+  );
+  const listed = row && (await queryBackups({ node: row.node, vmid: guest.vmid }, row.storage, cluster, ports));
+  if (listed?.known !== true) return 'unknown';
+  const found = listed.value.find(({ volume }) => volume === name);
+  return found === undefined ? 'gone' : found.isCorrupt === true ? 'corrupt' : 'intact';
 }
 
 /** The copy stays in the record, because a folder whose disk is unplugged looks empty too. */
