@@ -85,7 +85,7 @@ function listMissingItems(
     udpPorts: (name) => `UDP port ${name} is no longer open`,
     workers: (name) => `worker ${name} is not running`,
     mounts: (name) => `${name} is no longer mounted`,
-    answers: (name) => `${name} does not respond`,
+    answers: (name) => `${name} does not respond correctly`,
     ...extra,
   };
   return Object.entries(messages).flatMap(([what, format]) => {
