@@ -10,7 +10,7 @@ import type { PathMount } from './mounts.ts';
 import type { NodeFacts } from './node.ts';
 import type { NetworkRoute } from './routes.ts';
 import type { TaskFacts } from './task.ts';
-import type { QueryResult } from '../query-result.ts';
+import { valueOrDefault, type QueryResult } from '../query-result.ts';
 import type { AlertmanagerFacts } from '../run/silence.ts';
 import type { RejectionList } from '../packages/rejection.ts';
 import type { BootFindings } from './boot-history.ts';
@@ -122,7 +122,7 @@ export interface StorageServerLocation {
 export interface NameServerLocation {
   /** The address in resolv.conf. */
   readonly address: string;
-  /** The guest that has the address. It is missing if the server is outside the cluster, behind a router or down. */
+  /** The guest that has the address. It is missing if the server is outside the cluster, down, or behind a router without a static address. */
   readonly vmid?: number;
   /** If `vmid` is missing, the guests that have been down whenever the address was looked up. The server may be one of them. */
   readonly stoppedVmids?: readonly number[];
@@ -280,4 +280,11 @@ export function getNodeBootId(cluster: ClusterState, name: string): string {
 
 export function isHaMaintenanceRequested(node: string, { ha }: ClusterState): boolean {
   return ha.known && ha.value.kind === 'used' && ha.value.nodes[node]?.maintenanceRequested === true;
+}
+
+/** The task of a backup job with several guests names none of them. */
+export function findLockingTask(guest: GuestFacts, { tasks }: ClusterState): TaskFacts | undefined {
+  return valueOrDefault(tasks, []).find(
+    ({ id, type, node }) => id === String(guest.vmid) || (guest.lock === 'backup' && type === 'vzdump' && id === '' && node === guest.node),
+  );
 }

@@ -2,9 +2,9 @@
 import type { Config } from '../../config/schema.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage, type MachineIdentity } from '../../gates/dependencies.ts';
 import { describeStorageRole } from '../../gates/storage-role.ts';
-import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { findLockingTask, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getEffectiveGuestPolicy } from '../../model/guests/evacuation-method.ts';
-import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatGuestTitle, getGuestCliTool, type GuestFacts } from '../../model/guests/guest.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { formatShortList } from '../../model/text/format.ts';
 
@@ -35,6 +35,12 @@ export function findStorageConsumerObstacle(
   if (!canStopGuests)
     return { why: `${describe(guests)}, and guests are shut down only for an entry under machines`, remedy: move.join('') };
   for (const guest of guests) {
+    // The other consumers would be shut down in vain, in every run.
+    if (guest.lock !== undefined && cluster.tasks.known && findLockingTask(guest, cluster) === undefined)
+      return {
+        why: `${describe([guest])}, which is locked (${guest.lock}) although no running task holds the lock`,
+        remedy: `make sure that no task is using it, then on ${guest.node}: ${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`,
+      };
     const identity = guestToMachineIdentity(guest);
     const further = listGuestsUsingMachineStorage(identity, cluster);
     if (further.length > 0)

@@ -23,3 +23,23 @@ expect: { run: finished, guests: { 104: { running: true, interruptions: 1 }, 110
 `);
   assert.match(log.join('\n'), /shut-guests: trying again/);
 });
+
+test('no client of a NAS is shut down while another has a stale lock', async () => {
+  const { log } = await runInlineScenario(`
+intent: A NAS must be skipped if one of its clients cannot be shut down
+world: three-nodes
+due: []
+storages: { tank: { type: cifs, served-by: 110 } }
+guests:
+  102: { storage: tank }
+  103: { storage: tank, lock: backup }
+  110:
+    name: nas
+    on: pve2
+    config: { agent: '1' }
+    inside: { product: omv, pending: [{ name: linux-image-6.12.57+deb13-amd64, to: 6.12.57-1 }], services: [smbd.service] }
+config: { guests: { default: shutdown }, machines: { nas: { kind: omv, vmid: 110, name: nas } } }
+expect: { run: finished, guests: { each: { running: true, interruptions: 0 } } }
+`);
+  assert.match(log.join('\n'), /vm 103 \(\w+\), which is locked \(backup\) although no running task holds the lock/);
+});

@@ -1,7 +1,6 @@
 /** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
 import { listGuestsToStopForStorageOutage } from '../../../../gates/storage-outage.ts';
-import type { TaskFacts } from '../../../../model/cluster/task.ts';
-import { valueOrDefault } from '../../../../model/query-result.ts';
+import { findLockingTask } from '../../../../model/cluster/cluster-state.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
@@ -23,7 +22,7 @@ export const checkGuestLocks: PreflightCheck = (context) => {
   const own = cluster.guests.value.flatMap((guest): PreflightCheckFindings => {
     if (guest.lock === undefined || guest.template || !isOnCheckedNode(guest, context)) return [];
     const title = formatGuestTitle(guest);
-    const task = findLockingTask(guest, context);
+    const task = findLockingTask(guest, cluster);
     // A hibernated guest stays on its node with its lock until its owner resumes it.
     if (!mayGuestBeRunning(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
@@ -41,7 +40,7 @@ export const checkGuestLocks: PreflightCheck = (context) => {
   const stale = cluster.guests.value.filter(
     (guest) =>
       guest.lock !== undefined &&
-      findLockingTask(guest, context) === undefined &&
+      findLockingTask(guest, cluster) === undefined &&
       !own.some(({ subject, severity }) => subject === formatGuestTitle(guest) && severity === 'blocker'),
   );
   return stale.length === 0 ? own : [...own, ...checkLockedStorageClients(stale, context)];
@@ -62,13 +61,6 @@ function checkLockedStorageClients(locked: readonly GuestFacts[], context: Prefl
           evidence: `it must stop before its storage on ${node.name}; ${lock.evidence}`,
         };
       }),
-  );
-}
-
-/** The task of a backup job with several guests names none of them. */
-function findLockingTask(guest: GuestFacts, { cluster }: PreflightContext): TaskFacts | undefined {
-  return valueOrDefault(cluster.tasks, []).find(
-    ({ id, type, node }) => id === String(guest.vmid) || (guest.lock === 'backup' && type === 'vzdump' && id === '' && node === guest.node),
   );
 }
 
