@@ -19,6 +19,8 @@ export interface GuestConfigFile {
   readonly name: string | undefined;
   /** These are the MAC addresses of the guest's network interfaces, in lower case. */
   readonly macs: readonly string[];
+  /** The IP addresses that Proxmox VE gives a container, or a VM through cloud-init. */
+  readonly staticAddresses: readonly string[];
 }
 
 export type GuestMetadata = Pick<GuestFacts, 'template' | 'tags' | 'lock'>;
@@ -104,10 +106,10 @@ function indexConfigsByVmid(files: ReadonlyMap<string, string>): ReadonlyMap<num
     if (configs.has(vmid)) duplicates.add(vmid);
     const kind = kindFolder === 'lxc' ? 'lxc' : 'qemu';
     const cached = configCache.get(path);
-    const { config, marks, name, macs } =
+    const { config, marks, name, macs, staticAddresses } =
       cached?.printed === printed ? cached : parseConfigFile(path, kind, extractFileLines(printed, path));
-    newCache.set(path, { printed, config, marks, name, macs });
-    configs.set(vmid, { node, kind, config, marks, name, macs });
+    newCache.set(path, { printed, config, marks, name, macs, staticAddresses });
+    configs.set(vmid, { node, kind, config, marks, name, macs, staticAddresses });
   }
   configCache = newCache;
   for (const vmid of duplicates) configs.delete(vmid);
@@ -129,12 +131,23 @@ function parseConfigFile(path: string, kind: GuestKind, lines: readonly string[]
   const macs = [...values].flatMap(([key, value]) =>
     /^net\d+$/.test(key) ? (/[=,]((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(value)?.[1]?.toLowerCase() ?? []) : [],
   );
+  const staticAddresses = [...values].flatMap(([key, value]) => (/^(net|ipconfig)\d+$/.test(key) ? parseStaticAddresses(value) : []));
   const marks = {
     template: parsePveBoolean(values.get('template')) === true,
     tags: splitAndSortList(values.get('tags')),
     ...(lock === '' ? {} : { lock }),
   };
-  return { config: parseUnlessDamaged(path, kind, lines, macs), marks, name: values.get(kind === 'lxc' ? 'hostname' : 'name'), macs };
+  return {
+    config: parseUnlessDamaged(path, kind, lines, macs),
+    marks,
+    name: values.get(kind === 'lxc' ? 'hostname' : 'name'),
+    macs,
+    staticAddresses,
+  };
+}
+
+function parseStaticAddresses(value: string): readonly string[] {
+  return ['ip', 'ip6'].flatMap((key) => /^([\da-f.:]+)\/\d+$/.exec(getPropertyStringValue(value, key)?.toLowerCase() ?? '')?.[1] ?? []);
 }
 
 function parseUnlessDamaged(path: string, kind: GuestKind, lines: readonly string[], macs: readonly string[]): QueryResult<GuestConfig> {

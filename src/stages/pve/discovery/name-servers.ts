@@ -10,6 +10,7 @@ import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
 import { listHaServices } from './ha-settled.ts';
 import type { GuestAndHaState } from './observe-guests.ts';
 import { tryRead } from './try-read.ts';
+import { findGuestByStaticAddress } from './static-addresses.ts';
 
 /** The query only has to make the kernel resolve the server's MAC address. A short timeout keeps a dead entry from slowing discovery. */
 const contactTimeoutMs = 500;
@@ -22,7 +23,7 @@ const contactTimeoutMs = 500;
  */
 export async function locateNameServers(
   addresses: QueryResult<readonly string[]>,
-  view: Pick<GuestAndHaState, 'guests' | 'macs' | 'ha'>,
+  view: Pick<GuestAndHaState, 'guests' | 'macs' | 'configs' | 'ha'>,
   local: HostShell,
   ports: Pick<Ports, 'net' | 'clock'>,
   previous: ClusterState['nameServers'],
@@ -34,7 +35,9 @@ export async function locateNameServers(
     const neighbours = await readNeighbours(unique, local, ports);
     return unique.map((address): NameServerLocation => {
       const earlier = before?.find((server) => server.address === address);
-      const vmid = view.macs.get(neighbours.get(address) ?? '') ?? earlier?.vmid;
+      const mac = neighbours.get(address);
+      const configured = mac === undefined ? findGuestByStaticAddress(address, guests, view.configs) : undefined;
+      const vmid = view.macs.get(mac ?? '') ?? earlier?.vmid ?? configured;
       if (vmid !== undefined) return { address, vmid };
       const stopped = guests.filter((guest) => mayBeDown(guest) || wasRestartedForHaMaintenance(guest, view.ha)).map((guest) => guest.vmid);
       const stoppedVmids = stopped.filter((one) => earlier?.stoppedVmids?.includes(one) ?? true);

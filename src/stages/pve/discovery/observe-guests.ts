@@ -36,6 +36,7 @@ export interface GuestAndHaState {
   readonly cluster: QueryResult<ClusterConfig>;
   /** Maps the MAC address of each guest's network interfaces to its VMID. */
   readonly macs: ReadonlyMap<string, number>;
+  readonly configs: QueryResult<ReadonlyMap<number, GuestConfigFile>>;
 }
 
 /**
@@ -80,6 +81,7 @@ async function buildGuestAndHaState(
   );
   return {
     cluster: clusterConfig,
+    configs,
     guests: buildGuestFacts(placements, configs, resources, ha, clusterConfig),
     storages: resources.known ? knownValue(resources.value.storages) : resources,
     ha,
