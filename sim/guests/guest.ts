@@ -72,7 +72,7 @@ export class SimGuest {
   startedAtMs = 0;
   /** The machine type with which a VM was last started, such as `pc-i440fx-10.1+pve0`. */
   runningMachine: string | undefined;
-  /** True once the agent has sent it a DNS query, which puts it into the neighbour table. */
+  /** True once the agent has probed one of its ports, which puts it into the neighbour table. */
   wasQueried = false;
   pid = 0;
   /** Every occasion on which the guest was stopped from outside. */

@@ -18,6 +18,7 @@ export function createSimNet(world: SimCluster): NetworkProbe {
     new Promise<void>((resolve) => void world.timers.after(ms, resolve)).then(action);
   const reached = async (server: ServerAddress, deadlineMs: number): Promise<void> => {
     const { host, port } = server;
+    for (const guest of world.guests.all) if (guest.up && guest.inside?.address === host) guest.wasQueried = true;
     if (host === routerAddress || world.spec.otherHosts?.includes(host) === true) return after(roundTripMs, () => undefined);
     const machine = findMachineByAddress(world, host);
     if (machine === undefined)
@@ -29,7 +30,6 @@ export function createSimNet(world: SimCluster): NetworkProbe {
   return {
     connect: reached,
     lookUp: async ({ server }, deadlineMs) => {
-      for (const guest of world.guests.all) if (guest.up && guest.inside?.address === server.host) guest.wasQueried = true;
       await reached(server, deadlineMs);
       return { code: 'NOERROR', records: 1 };
     },

@@ -51,6 +51,16 @@ export function listSystemRegressions(
   ];
 }
 
+/** A guest is meant to boot without such a share, so its loss holds up no node. It is reported if it lasts until the end of the run. */
+export function listMissingNofailShares({ nofailShares = [] }: SystemBaseline, mounts: SystemObservation['mounts']): readonly string[] {
+  return nofailShares.flatMap((path) => {
+    if (!mounts.known) return `${path} cannot be checked (${mounts.why})`;
+    return mounts.value.includes(path)
+      ? []
+      : `${path} is no longer mounted, perhaps because the guest started before the server of that share`;
+  });
+}
+
 export interface NameResolutionObservation {
   readonly name: string;
   readonly resolves: QueryResult<boolean>;

@@ -9,11 +9,12 @@ type Lists = Readonly<Record<string, readonly string[]>>;
  * @param configured - What it is set up to start. A list that could not be read is missing, and proves no removal.
  */
 export function listUnconfiguredItems(baseline: Lists, configured: Lists): readonly string[] {
+  const { lasting = [], nofailShares = [] } = baseline;
   return Object.entries(configured).flatMap(([what, names]) =>
     (baseline[what] ?? [])
       .filter((name) => !names.includes(name))
-      .map((name) => `${what} ${name}`)
-      .filter((key) => what === 'services' || baseline['lasting']?.includes(key) === true),
+      .filter((name) => what === 'services' || lasting.includes(`${what} ${name}`) || nofailShares.includes(name))
+      .map((name) => `${what} ${name}`),
   );
 }
 

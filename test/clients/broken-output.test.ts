@@ -48,6 +48,7 @@ const mayBeSilent = new Set([
     'listeningPortsQuery',
     'udpServerPortsQuery',
     'mountsExpectedAfterBootQuery',
+    'fstabMountsAndSharesQuery',
     'podmanContainersQuery',
     'guestPoolsQuery',
     'nameServersQuery',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   isGuestEnrolled,
+  listMissingNofailShares,
   listNameResolutionRegressions,
   listServedResourceRegressions,
   listSystemRegressions,
@@ -191,4 +192,12 @@ test('a baseline of an earlier release, or one with an unreadable list, takes no
       [other, full],
     ])
       assert.deepEqual(mergeBaselines(order), [{ ...full, storages: [], shares: [] }]);
+});
+
+test('lists the nofail shares that are missing or cannot be checked', () => {
+  assert.deepEqual(listMissingNofailShares({}, unknownValue('timeout')), []);
+  assert.deepEqual(listMissingNofailShares({ nofailShares: ['/a'] }, unknownValue('timeout')), ['/a cannot be checked (timeout)']);
+  assert.deepEqual(listMissingNofailShares({ nofailShares: ['/a', '/b'] }, knownValue(['/a'])), [
+    '/b is no longer mounted, perhaps because the guest started before the server of that share',
+  ]);
 });

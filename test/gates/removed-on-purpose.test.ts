@@ -27,3 +27,7 @@ test('a removed service takes the ports and the DNS probes with it, but no confi
     lasting: ['mounts /srv'],
     answers: ['tcp://:80'],
   }));
+
+test('a nofail share can be removed on purpose', () => {
+  assert.deepEqual(listUnconfiguredItems({ mounts: ['/a', '/b'], nofailShares: ['/a'] }, { mounts: [] }), ['mounts /a']);
+});

@@ -12,6 +12,7 @@ import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { KiB, MiB } from '../../world/spec.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
+import { formatMountTable } from './mount-table.ts';
 
 export type HostFileResult = { readonly found: true; readonly text: string } | { readonly found: false; readonly why: string };
 
@@ -42,7 +43,7 @@ const generatedFiles: Readonly<Record<string, ((node: SimNode, world: SimCluster
   '/proc/sys/kernel/kexec_load_disabled': () => '0\n',
   '/sys/kernel/kexec_loaded': ({ loadedKernel }) => (loadedKernel === undefined ? '0\n' : '1\n'),
   '/sys/kernel/security/lockdown': () => '[none] integrity confidentiality\n',
-  '/proc/self/mounts': () => '/dev/sda1 / ext4 rw,relatime 0 0\nproc /proc proc rw 0 0\n',
+  '/proc/self/mounts': formatMountTable,
   '/etc/fstab': () => '# <file system> <mount point> <type> <options> <dump> <pass>\n/dev/sda1 / ext4 errors=remount-ro 0 1\n',
   '/var/log/pve/tasks/active': formatActiveTasksFile,
   '/var/log/pve/tasks/index': formatTaskIndex,

@@ -3,7 +3,7 @@ import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { optionalFileQuery, type Query } from '../core/query.ts';
 import type { ServiceCheck } from '../../model/network/service-check.ts';
 import { HttpRequestError } from '../../ports/http.ts';
-import { NetworkProbeError, type DnsQuestion } from '../../ports/net.ts';
+import { NetworkProbeError, type DnsQuestion, type ServerAddress } from '../../ports/net.ts';
 import type { Ports } from '../../ports/ports.ts';
 
 const checkTimeoutMs = 5_000;
@@ -59,6 +59,10 @@ export async function isDnsServerResponding(
     (await captureFailure(async () => ((await net.lookUp(question, timeoutMs)).code === 'NOERROR' ? undefined : 'it refuses'))) ===
     undefined
   );
+}
+
+export async function isPortAnswering(server: ServerAddress, { net }: Pick<Ports, 'net'>): Promise<boolean> {
+  return (await captureFailure(() => net.connect(server, checkTimeoutMs))) === undefined;
 }
 
 async function captureFailure(check: () => Promise<string | undefined | void>): Promise<string | undefined> {

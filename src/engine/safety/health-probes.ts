@@ -11,7 +11,13 @@ import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../model/gues
 import { describeUrl } from '../../model/secrets/public-form.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import { shellProbe, type GuestHealthBaseline, type HealthSubject, type MachineBaseline } from '../../model/run/health.ts';
+import {
+  shellProbe,
+  type GuestHealthBaseline,
+  type HealthSubject,
+  type MachineBaseline,
+  type ShareServer,
+} from '../../model/run/health.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../run-context.ts';
 import { retryTransientErrors } from '../steps/retry.ts';
@@ -21,6 +27,8 @@ import { listDeviceRegressions, readDeviceBaselines } from './container-devices.
 import { findServedResourceRegressions, readServedResources, readUsedShares } from './served-resources.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from './service-probes.ts';
 import { compareSystemWithBaseline, readSystemBaseline, type SystemReading } from './system-health.ts';
+import { servesSmb } from '../../gates/file-servers.ts';
+import type { ServerAddress } from '../../ports/net.ts';
 
 /** This name is stored in journals, so it must not change. */
 const agentProbe = 'guest-agent';
@@ -36,6 +44,8 @@ export function listConfiguredProbes(guest: GuestFacts, { runtime: { config } }:
   ];
 }
 
+export type ShareServerLocator = (servers: readonly ServerAddress[], context: RunContext) => Promise<readonly ShareServer[]>;
+
 /**
  * Records what works in a guest that is about to be restarted. Of a guest that is not enrolled, only what its node can see is checked.
  *
@@ -47,6 +57,7 @@ export async function takeGuestBaseline(
   guest: GuestFacts,
   context: RunContext,
   servers: readonly string[] = [],
+  locateShareServers?: ShareServerLocator,
 ): Promise<GuestHealthBaseline | undefined> {
   const { config, ports } = context.runtime;
   const { vmid, kind, name } = guest;
@@ -86,6 +97,7 @@ export async function takeGuestBaseline(
   const usedShares = await retryTransientErrors(retry, () => readUsedShares(guest, context), context);
   const outside = { ...served, ...(devices.length === 0 ? {} : { devices }), ...(usedShares.length === 0 ? {} : { usedShares }) };
   if (candidates.length === 0 && Object.keys(outside).length === 0) return undefined;
+  const shareServers = (await locateShareServers?.(reading?.shareServers ?? [], context))?.filter((server) => server.vmid !== vmid) ?? [];
   return {
     vmid,
     kind,
@@ -93,6 +105,8 @@ export async function takeGuestBaseline(
     probes,
     ...omitUndefined({ uid: getGuestUid(guest), address: getAddress(), system: reading?.system }),
     ...outside,
+    ...(shareServers.length === 0 ? {} : { shareServers }),
+    ...(servesSmb(reading?.ports ?? []) ? { servesSmb: true } : {}),
   };
 }
 

@@ -19,7 +19,7 @@ import type { RunContext } from '../run-context.ts';
 import type { RecoveryProbeTarget } from '../runtime.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
 import { buildRecoveryTargets, listNodeBaselines, listRunBaselines, toMachineBaseline } from './baselines.ts';
-import { takeGuestBaseline } from './health-probes.ts';
+import { takeGuestBaseline, type ShareServerLocator } from './health-probes.ts';
 import { readServedResources } from './served-resources.ts';
 import type { MachineIdentity } from '../../gates/dependencies.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
@@ -47,12 +47,13 @@ export async function recordGuestHealthBaselines(
   guests: readonly GuestFacts[],
   context: RunContext,
   listServers: (guest: GuestFacts) => readonly string[] = () => [],
+  locateShareServers?: ShareServerLocator,
 ): Promise<void> {
   const recorded = new Set(getBaselines(turn, context).map(({ vmid }) => vmid));
   const candidates = guests.filter(({ vmid }) => !recorded.has(vmid));
-  const baselines = (await mapLimited(candidates, (guest) => takeGuestBaseline(guest, context, listServers(guest)))).flatMap(
-    (baseline) => baseline ?? [],
-  );
+  const baselines = (
+    await mapLimited(candidates, (guest) => takeGuestBaseline(guest, context, listServers(guest), locateShareServers))
+  ).flatMap((baseline) => baseline ?? []);
   if (baselines.length > 0) await context.record({ type: 'guests.probed', turn, guests: baselines });
 }
 

@@ -1,7 +1,7 @@
 /** Reads the state inside a guest or another machine: whether it has booted, its failed units, its mounts, and whether it resolves names. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries, runQueryList, tryQuery, type Query, type QueryResults } from '../../clients/core/query.ts';
-import { mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
+import { activeMountsAndSharesQuery, fstabMountsAndSharesQuery } from '../../clients/linux/share-mounts.ts';
 import { repositoryHostsQuery, resolvesNameQuery } from '../../clients/linux/name-resolution.ts';
 import {
   bootIdAndPid1StartTimeQuery,
@@ -10,7 +10,7 @@ import {
   listeningPortsQuery,
 } from '../../clients/linux/os-facts.ts';
 import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd.ts';
-import { listNameResolutionRegressions, listSystemRegressions } from '../../gates/health-baseline.ts';
+import { listMissingNofailShares, listNameResolutionRegressions, listSystemRegressions } from '../../gates/health-baseline.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { SystemBaseline } from '../../model/run/health.ts';
@@ -19,6 +19,7 @@ import { getLocalShell, type RunContext } from '../run-context.ts';
 import { unwrapQueryResultOrThrow } from '../steps/transient-errors.ts';
 import { isRunning, listKnownWorkloads, parseWorkload, serializeWorkload } from '../../model/health/workload.ts';
 import { readWorkloads, workloadQueries } from './read-workloads.ts';
+import type { ServerAddress } from '../../ports/net.ts';
 
 const systemQueries = {
   start: bootIdAndPid1StartTimeQuery,
@@ -33,6 +34,8 @@ export interface SystemReading {
   readonly addresses: readonly string[];
   /** The sockets on which the machine listens, each written as `ADDRESS:PORT`. */
   readonly ports: readonly string[];
+  /** The servers of the shares that it has mounted, or that are in its fstab. */
+  readonly shareServers: readonly ServerAddress[];
 }
 
 /** @throws ShellError or UnreadableStateError if commands cannot be run in the machine. */
@@ -41,24 +44,29 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
     ...systemQueries,
     failed: failedUnitsQuery,
     listeners: listeningPortsQuery,
-    fstab: mountsExpectedAfterBootQuery,
+    mounts: activeMountsAndSharesQuery,
+    fstab: fstabMountsAndSharesQuery,
     hosts: repositoryHostsQuery,
   };
   const facts = await runQueries(hostShell, queries);
   unwrapQueryResultOrThrow(facts.start);
   const hosts = valueOrDefault(facts.hosts, []);
-  const mounts = valueOrDefault(facts.mounts, []).filter((path) => valueOrDefault(facts.fstab, [] as readonly string[]).includes(path));
+  const [active, fstab] = [valueOrDefault(facts.mounts, undefined), valueOrDefault(facts.fstab, undefined)];
+  const mounts = active?.paths.filter((path) => fstab?.paths.includes(path)) ?? [];
+  const nofailShares = active?.paths.filter((path) => fstab?.nofailShares.includes(path)) ?? [];
   const workloads = listKnownWorkloads(await readWorkloads(hostShell, facts));
   const system = omitUndefined({
     booted: valueOrDefault(facts.booted, false) ? (true as const) : undefined,
     failedUnits: valueOrDefault(facts.failed, undefined),
     workloads: workloads.length === 0 ? undefined : workloads.map(serializeWorkload),
+    nofailShares: nofailShares.length === 0 ? undefined : nofailShares,
     resolvedName: findResolvedName(hosts, await runQueryList(hostShell, hosts.map(resolvesNameQuery))),
   });
   return {
     system: { ...system, mounts },
     addresses: valueOrDefault(facts.addresses, []),
     ports: valueOrDefault(facts.listeners, []).map(({ place }) => place),
+    shareServers: [...(active?.servers ?? []), ...(fstab?.servers ?? [])],
   };
 }
 
@@ -100,6 +108,7 @@ export async function compareSystemWithBaseline(
     addresses: valueOrDefault(facts.addresses, []),
     regressions: [
       ...listSystemRegressions(baseline, { booted: facts.booted, workloads, mounts: facts.mounts }),
+      ...(isFinal ? listMissingNofailShares(baseline, facts.mounts) : []),
       ...(await judgeNameResolution(baseline.resolvedName, facts, isFinal, context)),
     ],
   };

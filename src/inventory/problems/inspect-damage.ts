@@ -1,7 +1,7 @@
 /** Compares a damaged machine with the baselines in the journal of the run that damaged it. This changes nothing. */
 import { dpkgAuditQuery } from '../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { mountsExpectedAfterBootQuery } from '../../clients/linux/autostart.ts';
+import { fstabMountsAndSharesQuery } from '../../clients/linux/share-mounts.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { buildRecoveryTargets, listNodeBaselines, listOutdatedBaselines, toMachineBaseline } from '../../engine/safety/baselines.ts';
 import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
@@ -135,7 +135,7 @@ export async function listLateFailures(step: MachineStep, context: RunContext): 
 async function readConfiguredItems(step: MachineStep, before: MachineHealthBaseline, context: RunContext): Promise<MachineHealthBaseline> {
   const hostShell = getHostShell(context, step.node);
   const observation = await observeMachine(hostShell, before);
-  const fstab = await tryQuery(hostShell, mountsExpectedAfterBootQuery);
+  const fstab = await tryQuery(hostShell, fstabMountsAndSharesQuery);
   const configured = compareHealth(before, observation).workloads.filter(({ now }) => now?.startMode === 'boot' || isRunning(now));
   const listNames = (kind: Workload['kind']): readonly string[] | undefined =>
     observation.workloads[kind].known
@@ -143,7 +143,7 @@ async function readConfiguredItems(step: MachineStep, before: MachineHealthBasel
       : undefined;
   return omitUndefined({
     services: listNames('service'),
-    mounts: fstab.known ? [...fstab.value, ...(observation.lists['mounts'] ?? [])] : undefined,
+    mounts: fstab.known ? [...fstab.value.paths, ...fstab.value.nofailShares, ...(observation.lists['mounts'] ?? [])] : undefined,
     containers: listNames('container'),
   });
 }

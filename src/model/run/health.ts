@@ -37,6 +37,8 @@ export interface SystemBaseline {
   readonly workloads?: readonly string[];
   /** The mount points of the file systems that `/etc/fstab` mounts at boot. */
   readonly mounts?: readonly string[];
+  /** The shares that `/etc/fstab` mounts with `nofail`, and that were mounted. */
+  readonly nofailShares?: readonly string[];
   /** A host name that the machine could resolve. */
   readonly resolvedName?: string;
 }
@@ -61,6 +63,15 @@ export type StorageState = 'active' | 'inactive' | 'disabled';
 export interface GuestHealthBaseline extends GuestIdentity, HealthBaseline {
   /** True if the VM is migrated live instead of being restarted. */
   readonly isMigratedLive?: true;
+  /** The other guests whose shares this one mounts by itself. */
+  readonly shareServers?: readonly ShareServer[];
+  readonly servesSmb?: true;
+}
+
+export interface ShareServer {
+  readonly vmid: number;
+  /** Where it answered the local node. This is missing if it did not, for example because of its firewall. */
+  readonly endpoint?: { readonly host: string; readonly port: number };
 }
 
 /** Identifies a guest, a node or a machine outside the cluster. */

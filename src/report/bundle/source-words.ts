@@ -165,9 +165,9 @@ informational ingrub ingrub.known ingrub.value ini init initramfs initrd input i
 inspected inst install installation installed installed.find installed.includes installed.known installed.value installed_version
 installedpackagesquery installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface
 interfaces interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory
-inventory.json investigate invocation_id invocationid io ip ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested
-is_running iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it
-item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
+inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running
+is_nested is_running iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer
+issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
 journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages
 keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned kernel-series
 kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins
@@ -183,11 +183,11 @@ linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jo
 list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
 live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub
 loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local
-local-lvm local_network localhost localnet locate lock lock-before-boot lock.lost lockdown locked locks lockwait log log-read
-logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look looks
-loop loopback lose loses loses-quorum lost lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked
-lrm_status ls lsblk lstart lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup
-lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json
+local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked locks lockwait log
+log-read logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look
+looks loop loopback lose loses loses-quorum lost lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm
+lrm-blocked lrm_status ls lsblk lstart lt lu lvextend lvm lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop
+lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines machines.json
 machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance maintenance-mode
 maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man manage managed
 management manager manager_status managers manages manual manually manualnode many many_objects_per_pg map mapped-resource-info
@@ -232,7 +232,7 @@ page paid panic parameter parent parse parsed parselineafter part partial partia
 partlabel partly parts partuuid pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password
 patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused
 pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per
-period periodic perl permanently permission permissions persists personalities pg_availability pg_database pg_degraded
+perhaps period periodic perl permanently permission permissions persists personalities pg_availability pg_database pg_degraded
 pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased
 php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin
 pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned
@@ -379,7 +379,7 @@ counter counts cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes 
 deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description
 destination detail device devices differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit
 draft drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors effect end endedAtMs endedByRestart ending
-enrolled entries equalPriorities error errorMs errors event everyS evidence exactly except excludedNodes excludedPaths
+endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly except excludedNodes excludedPaths
 excludesPaths executable exhausted exitCode expected expectedKernel expectedVotes expires exporter exposureMs externalFailure
 facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks
 fastRestarts fault faults fetchBytes file fileSystem fileSystems files finalUptimeMs finding findings fingerprint finishedUnits
@@ -411,41 +411,42 @@ microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes
 model module modules monitors more mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named
 namedGuests names namesCves naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsReason needsRestart
 networkNodes newNetwork newer newest news nextRunAtMs nextStartMs noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
-nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered offlineServices
-oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns
-opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory
-outdatedServices output outstanding overrides ownNode owner package packageManager packages parent partitions passedKernel
-passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses
-peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan
-planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition present
-preventsSuccess priorities probes problem problems process processors program protectedGuests provenBootId proxies proxlb
-proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks
-readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons
-rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes
-refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays
-remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated repositories request
-requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons restarted restartingUnits
-restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo
-roomBytes root routes row rows rules run runOutcome running runningKernel runningMachine runningMachines runsDetached
-runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security securitySinceMs securityUpdates seenAtS
-selections selector selectors sentTo seq series served server serverLocations serverTasks servers service services set settings
-settled severity sha256 share shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent
-silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines
-skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs
-staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status
-stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState
-subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold through timeCount timeoutMs timer times
-timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
-trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified undoes undone
-unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
-unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
-unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs unusable unused
-unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs
-uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions
-vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
-waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
-whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of offered
+offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas
+openShutdowns opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes
+outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages parent partitions
+passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause paused pausedAtMs
+pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pins place
+placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports postponed precheck
+precondition present preventsSuccess priorities probes problem problems process processors program protectedGuests provenBootId
+proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs
+ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft
+rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact
+redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore rejectedVersions rejections
+rejects release remainingDays remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated
+repositories request requested requiresApproval reservations resolvedName restartCauses restartDue restartLeft restartReasons
+restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun rollback
+rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome running runningKernel runningMachine
+runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules script sdn security securitySinceMs
+securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks servers
+servesSmb service services set settings settled severity sha256 share shareServers shared shares shortestBootMs shutdownFallbacks
+shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause
+skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshots soak source sourceVersion
+spare sparesStopped stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
+startedAtMs startedAtS startsAt startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage
+storageServers storages stranded strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd
+supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text
+thinPools threshold through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
+toMinute token tookMs tool topic totalBytes totalVotes totals trial trigger triggeredBy trusted trusts turn turns type typeCount
+uid unattended uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit
+unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates
+unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers
+unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
+updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes
+usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes
+voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays
+watchedMs wave web weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without
+withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `

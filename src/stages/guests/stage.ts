@@ -6,14 +6,20 @@ import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { readGuestsStoredOnMachine } from '../os-patching/steps/dependencies.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
 import { selectGuestsToPatch } from './select-guests.ts';
+import { servesSmbOrNfs } from '../../gates/file-servers.ts';
+import { withWriterCheckBeforeRollback, withWriterWait } from './file-server-clients.ts';
 
 const common = createOsPatchingHandlers();
 const steps = {
   ...common,
-  upgrade: withStorageConsumerCheck(common.upgrade),
-  'dnf-upgrade': withStorageConsumerCheck(common['dnf-upgrade']),
-  'apk-upgrade': withStorageConsumerCheck(common['apk-upgrade']),
-  'update-app': withStorageConsumerCheck(common['update-app']),
+  // The first wait comes before the snapshot, so that a rollback keeps what the writers have finished.
+  snapshot: withWriterWait(common.snapshot),
+  upgrade: withWriterWait(withStorageConsumerCheck(common.upgrade)),
+  'dnf-upgrade': withWriterWait(withStorageConsumerCheck(common['dnf-upgrade'])),
+  'apk-upgrade': withWriterWait(withStorageConsumerCheck(common['apk-upgrade'])),
+  'update-app': withWriterWait(withStorageConsumerCheck(common['update-app'])),
+  restart: withWriterWait(common.restart),
+  'shut-down': withWriterCheckBeforeRollback(common['shut-down']),
 };
 
 /** The plan skips a guest that stores the disks of a running guest, but that guest may start later. A step that has had an effect is finished. */
@@ -26,7 +32,8 @@ function withStorageConsumerCheck(handler: MachineStepHandler): MachineStepHandl
 }
 
 export const guestPatchingStage: MachinePatchStage = {
-  ...createOsPatchingStage('guests', steps, selectGuestsToPatch, ({ guest }) => ({
+  ...createOsPatchingStage('guests', steps, selectGuestsToPatch, ({ guest }, { ports }) => ({
+    isFileServer: servesSmbOrNfs(ports),
     wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
   })),
   cleanUpAfterRun: pruneCopiesAfterRun,

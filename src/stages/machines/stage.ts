@@ -26,6 +26,7 @@ import {
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
 import { pruneCopiesAfterRun } from '../os-patching/copies/prune-copies.ts';
+import { servesSmbOrNfs } from '../../gates/file-servers.ts';
 
 const name = 'machines';
 const common = createOsPatchingHandlers(storageServerHealthChecks);
@@ -65,9 +66,6 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
   };
 }
 
-/** These are the ports of SMB and NFS. */
-const fileServerPortPattern = /:(445|2049)$/;
-
 function planServerSteps(
   machine: MachineToPatch,
   { ports }: PatchableMachineInspection,
@@ -76,7 +74,7 @@ function planServerSteps(
 ): StageSpecificPatchStepsByPhase {
   const dependants = guestsWithDisks.map((guest) => ({ kind: guest.kind, vmid: guest.vmid, title: formatGuestTitle(guest) }));
   const forGuests = dependants.length === 0 ? {} : { dependants };
-  const hasClients = kind !== 'linux' || dependants.length > 0 || ports.some((socket) => fileServerPortPattern.test(socket));
+  const hasClients = kind !== 'linux' || dependants.length > 0 || servesSmbOrNfs(ports);
   if (!hasClients) return {};
   return {
     before: [

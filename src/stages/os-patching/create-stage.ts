@@ -229,6 +229,8 @@ interface StageSpecifics {
   readonly steps?: StageSpecificPatchStepsByPhase;
   /** True if the stage can shut down the guests that need the machine for their storage. */
   readonly canStopGuests?: true;
+  /** True if other machines of the stage may mount its shares. One that restarted meanwhile would be blamed for missing them. */
+  readonly isFileServer?: boolean;
 }
 
 async function planStage(
@@ -277,7 +279,7 @@ async function planStage(
       restart: listReasonsToRestart(inspection),
       restartsForFixes: restartsGuestsForFixes(runtime.config),
       snapshot,
-      needed: sharedServices,
+      needed: sharedServices.length === 0 && specifics.isFileServer === true ? ['it is a file server'] : sharedServices,
       isVoting,
       cleanUp,
       unattended: runtime.config.unattended_upgrades,

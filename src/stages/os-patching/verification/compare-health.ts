@@ -98,9 +98,15 @@ function listMissingItems(
   });
 }
 
-function weighLoss(what: string, name: string, { lasting = [], unattributedPorts = [] }: MachineHealthBaseline): Difference['weight'] {
+function weighLoss(
+  what: string,
+  name: string,
+  { lasting = [], unattributedPorts = [], nofailShares = [] }: MachineHealthBaseline,
+): Difference['weight'] {
   if (what === 'disks') return 'beyond-rollback';
   if (what === 'workers') return 'doubtful';
+  // The server of the share is a more likely cause than the update.
+  if (what === 'mounts' && nofailShares.includes(name)) return 'doubtful';
   if ((what !== 'ports' && what !== 'mounts') || lasting.includes(buildAutostartKey(what, name))) return 'broken';
   return unattributedPorts.includes(name) ? 'doubtful' : 'harmless';
 }

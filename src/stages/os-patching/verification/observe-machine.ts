@@ -1,12 +1,7 @@
 /** Reads from inside a machine what is running, listening and mounted. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { ifInstalled, runQueries, runQueryList, type QueryResults } from '../../../clients/core/query.ts';
-import {
-  listPortsOfService,
-  listUnattributedPorts,
-  mountsExpectedAfterBootQuery,
-  systemdServiceByProcessQuery,
-} from '../../../clients/linux/autostart.ts';
+import { listPortsOfService, listUnattributedPorts, systemdServiceByProcessQuery } from '../../../clients/linux/autostart.ts';
 import { repositoryHostsQuery, resolvesNameQuery } from '../../../clients/linux/name-resolution.ts';
 import {
   bootIdAndPid1StartTimeQuery,
@@ -27,6 +22,7 @@ import { netstatListenersQuery } from '../clients/openrc.ts';
 import { openrcStartupQuery, startJobsQuery, type Startup } from '../clients/startup.ts';
 import { buildAutostartKey, listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { observeBaselineWorkers, observeWorkers } from './observe-workers.ts';
+import { fstabMountsAndSharesQuery } from '../../../clients/linux/share-mounts.ts';
 
 export interface MachineObservation extends LookupResult {
   /** A list that could not be read is missing. */
@@ -61,7 +57,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   const names = valueOrDefault(results.hosts, []);
   const [owners, fstab, ...lookups] = await runQueryList(hostShell, [
     systemdServiceByProcessQuery,
-    mountsExpectedAfterBootQuery,
+    fstabMountsAndSharesQuery,
     ...names.map(resolvesNameQuery),
   ]);
   const processes = valueOrDefault(owners, []);
@@ -74,7 +70,8 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   const permanent = workloads.filter((workload) => isPermanent(workload) && getBaselineCondition(workload) === 'steady');
   // Process 1 is systemd, which listens on behalf of socket units.
   const socketPorts = listeners.flatMap(({ place, pids }) => (pids?.includes(1) === true ? place : []));
-  const bootMounts = ['/', ...valueOrDefault(fstab, [])];
+  const bootMounts = ['/', ...(fstab.known ? fstab.value.paths : [])];
+  const nofailShares = mounts.filter((path) => fstab.known && fstab.value.nofailShares.includes(path));
   const resolvedName = findResolvedName(names, lookups);
   return {
     ...toLists(results),
@@ -88,6 +85,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
       ...permanent.flatMap(({ kind, name }) => (kind === 'container' ? buildAutostartKey('containers', name) : [])),
     ],
     unattributedPorts: listUnattributedPorts(listeners, processes),
+    ...(nofailShares.length === 0 ? {} : { nofailShares }),
     ...(resolvedName === undefined ? {} : { resolves: [resolvedName] }),
   };
 }

@@ -16,8 +16,11 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { legacySambaWritersQuery, sambaWritersQuery, type SambaWriter } from '../../../clients/linux/file-shares.ts';
+import type { SambaWriter } from '../../../clients/linux/file-shares.ts';
 import type { MachineDependency } from '../../../gates/disruption.ts';
+import { findLatestBaseline } from '../../../gates/file-servers.ts';
+import { canEnterGuest } from '../../../gates/health-baseline.ts';
+import { listAwaitedWriters, readSambaWriters } from './samba-writers.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;
 
@@ -82,14 +85,29 @@ export async function readFileServerDependencies(
 ): Promise<readonly QueryResult<MachineDependency>[]> {
   if (!isRunningServer('omv', guest, runtime)) return [];
   const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
-  const modern = await tryQuery(target, sambaWritersQuery);
-  const writers = modern.known && modern.value === undefined ? await tryQuery(target, legacySambaWritersQuery) : modern;
+  const writers = await readSambaWriters(target);
   const isNode = ({ address }: SambaWriter) => address !== undefined && cluster.nodes.some((node) => node.address === address);
   return [
-    mapQueryResult(writers, (all = []): MachineDependency => {
+    mapQueryResult(writers, (all): MachineDependency => {
       return { kind: 'file-server', writers: all.filter((writer) => !isNode(writer)).map(({ client }) => client) };
     }),
   ];
+}
+
+/** Other guests are down during this wait, and a guest that cannot move home for five minutes stays where it is. */
+const maxWriterWaitMs = 4 * 60_000;
+
+/** Reads the writers of any other Samba server that proxroll may enter. They delay its shutdown or move, but cannot prevent it. */
+export async function readAwaitedWriters(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  context: RunContext,
+): Promise<readonly QueryResult<MachineDependency>[]> {
+  const { runtime } = context;
+  if (findLatestBaseline(guest.vmid, context.state())?.servesSmb !== true) return [];
+  if (isRunningServer('omv', guest, runtime) || !canEnterGuest(guest, runtime.config)) return [];
+  const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
+  return [knownValue({ kind: 'file-server', writers: await listAwaitedWriters(target, 'drain', maxWriterWaitMs, context) })];
 }
 
 function isRunningServer(kind: 'pbs' | 'omv', guest: GuestFacts, { config }: QueryRuntime): boolean {

@@ -21,7 +21,13 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import { isServerRestartedByDrain, readBackupServerTasks, readFileServerDependencies, readImminentJobs } from './backup-servers.ts';
+import {
+  isServerRestartedByDrain,
+  readAwaitedWriters,
+  readBackupServerTasks,
+  readFileServerDependencies,
+  readImminentJobs,
+} from './backup-servers.ts';
 import { listHaServices } from './ha-settled.ts';
 import { isGuestUp, readNodeBootState, withStartedGuests } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
@@ -137,7 +143,8 @@ export async function assessGuestRestart(
   circumstances: InterruptionCircumstances = {},
 ): Promise<MachineDowntimeVerdict> {
   if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
-  return assessMachineDowntime(await readGuestDependencies(guest, cluster, circumstances, context));
+  const writers = await readAwaitedWriters(guest, cluster, context);
+  return assessMachineDowntime([...writers, ...(await readGuestDependencies(guest, cluster, circumstances, context))]);
 }
 
 /** Reads what depends on the guests that the HA manager restarts for this step. Nothing is queried unless HA manages a server. */

@@ -14,6 +14,7 @@ import type { NodeLimit } from '../../../model/run/node-limit.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { findStorageServer } from './open-shutdown.ts';
 import { isGuestReadyToEvacuate } from './start-order.ts';
+import type { ShareServer } from '../../../model/run/health.ts';
 
 /** This is less than a week, so that it is over when a weekly schedule starts again. */
 export const drainRetryDelayMs = 6.5 * 24 * 60 * 60_000;
@@ -51,10 +52,10 @@ export function listStuckGuests(
 }
 
 /** The HA manager chooses its own order, and a guest that others depend on must stop after them. */
-export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
+export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: Config, shareServers?: readonly ShareServer[]): boolean {
   if (isHaManagedGuest(guest, cluster) || findStorageServer(guest.vmid, { cachedCluster: cluster }) !== undefined) return false;
   const stopping = listActiveGuests(cluster, guest.node).filter((other) => chooseEvacuationMethod(other, cluster, config) === 'shutdown');
-  return isGuestReadyToEvacuate(guest, stopping, cluster, config);
+  return isGuestReadyToEvacuate(guest, stopping, cluster, config, shareServers);
 }
 
 /** @param buildPlan - It is called only if a drain may have to wait. */

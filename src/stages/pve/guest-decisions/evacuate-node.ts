@@ -32,6 +32,7 @@ import { continueOfflineMoves, listGuestsDownMidMove, type GuestMidMove } from '
 import { findStorageServer } from './open-shutdown.ts';
 import { getAttempts, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
 import { isGuestReadyToEvacuate, omitShutdownsBehindRefusal, sortGuestsByMemoryDescending, sortShutdownsByVmid } from './start-order.ts';
+import { listShareServers } from '../../../gates/file-servers.ts';
 
 export function decideEvacuation(step: DrainStep, situation: Situation): GuestDecision {
   const { node } = step;
@@ -107,10 +108,11 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const hasRegularSlot = isFree('regular');
   const hasExtraSlot = isFree('extra');
   const hasShutdownSlot = countFreeShutdownSlots(node, operations, cluster, config.limits) > down.length;
+  const shareServers = listShareServers(situation.run);
   const mayUseOtherSlot = (guest: GuestFacts): boolean => {
     const method = chooseEvacuationMethod(guest, cluster, config);
     const fits = (hasShutdownSlot && method === 'shutdown') || (hasExtraSlot && getSlotKind(guest, method, cluster) === 'extra');
-    return fits && isGuestReadyToEvacuate(guest, due, cluster, config);
+    return fits && isGuestReadyToEvacuate(guest, due, cluster, config, shareServers);
   };
   const withSlot = hasRegularSlot ? queued : queued.filter(mayUseOtherSlot);
   const hasFreeSlot = hasRegularSlot || withSlot.length > 0;
@@ -125,7 +127,9 @@ function startNextOperation(drain: Drain, situation: Situation): GuestDecision {
   const autostart = queued.length > 0 ? describeStartingConsumers(node, situation) : undefined;
   const ready = !waitsForCapacity && autostart === undefined ? sortShutdownsByVmid(withSlot, cluster, config) : [];
   const departure = decideFirst(omitShutdownsBehindRefusal(ready, remaining, cluster, situation), (guest) =>
-    isGuestReadyToEvacuate(guest, due, cluster, config) ? decideDeparture(guest, queued, node, cluster, situation) : undefined,
+    isGuestReadyToEvacuate(guest, due, cluster, config, shareServers)
+      ? decideDeparture(guest, queued, node, cluster, situation)
+      : undefined,
   );
   if (departure !== undefined) return departure;
   const upcoming = [...capacityMoves.map(({ guest }) => guest), ...queued];

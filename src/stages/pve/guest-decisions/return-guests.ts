@@ -42,12 +42,14 @@ import { sendHome } from './send-home.ts';
 import { getAttempts, isBlockedFor, isInherited, isLost, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
 import {
   isGuestNextInStartOrder,
+  isHeldByShareServer,
   isHeldByStartDelay,
   needsUnavailableShare,
   needsUnavailableSharedStorage,
   sortStartsByVmid,
 } from './start-order.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
+import { listShareServers } from '../../../gates/file-servers.ts';
 
 /** How long a stopped guest waits for its shared storage. After that it is started anyway, so that Proxmox VE reports what is wrong. */
 const storageTimeoutMs = 5 * 60_000;
@@ -160,13 +162,16 @@ function startNextOperation(progress: ReturnProgress, situation: Situation): Gue
   if (noted !== undefined) return noted;
   const ready = due.filter((_one, index) => storageWaits[index] === undefined);
   const starting = listStartingGuests(step, ready, situation);
+  const shareServers = listShareServers(situation.run);
   // The node's own guests return first. Guests that were moved to make room for them only fit on their own nodes again after that.
   const ordered = [...sortStartsByVmid(ready)]
     .sort((a, b) => Number(a.change.home !== step.node) - Number(b.change.home !== step.node))
     .filter(
       ({ guest, need }) =>
-        need !== 'start' || (isGuestNextInStartOrder(guest, starting, cluster) && !isHeldByStartDelay(guest, starting, situation)),
-    );
+        need !== 'start' ||
+        (isGuestNextInStartOrder(guest, starting, cluster, shareServers) && !isHeldByStartDelay(guest, starting, situation)),
+    )
+    .filter(({ guest, change }) => !isHeldByShareServer(guest, change.home, starting, situation));
   const slots = [...operations, ...listHeldSlots(ordered, situation)];
   const limits = getReturnLimits(step, situation);
   const isFree = (kind: SlotKind): boolean => countFreeMigrationSlots(step.node, slots, cluster, limits, kind) > 0;

@@ -18,6 +18,7 @@ import type { InterruptionCircumstances } from '../discovery/name-server-activit
 import type { RefreshedClusterState } from '../discovery/refresh.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import type { ShareServer } from '../../../model/run/health.ts';
 
 export type GuestRef = Pick<GuestFacts, 'node' | 'vmid' | 'kind'>;
 
@@ -60,6 +61,7 @@ export interface Observation {
   autostart(node: string, guests: readonly GuestFacts[]): string | undefined;
   /** Whether the servers of all shares at these mount points answer the guest's node. */
   areSharesUsable(guest: GuestRef, mountPoints: readonly string[]): boolean;
+  isPortAnswering(guest: GuestRef, endpoint: NonNullable<ShareServer['endpoint']>): boolean;
   isQuorate(node: string): boolean;
   runningContainers(node: string): readonly number[];
   /** Whether the run keeps the node in HA maintenance, because ending it would move guests to an older release. */

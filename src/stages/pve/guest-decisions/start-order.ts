@@ -7,13 +7,15 @@ import {
   listRequiredStorages,
   listStoragesProvidedByMachine,
 } from '../../../gates/dependencies.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestShares } from '../../../model/cluster/mounts.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { getAttempts, type Situation } from './situation.ts';
+import { findLatestBaseline, listShareServers } from '../../../gates/file-servers.ts';
+import type { ShareServer } from '../../../model/run/health.ts';
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {
   const getBytes = (guest: GuestFacts): number => valueOrDefault(getRequiredMemoryBytes(guest), Infinity);
@@ -60,9 +62,10 @@ export function isGuestReadyToEvacuate(
   remaining: readonly GuestFacts[],
   cluster: ClusterState,
   config: Config,
+  shareServers: readonly ShareServer[] = [],
 ): boolean {
   if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
-  const startsBefore = createStartOrder(remaining, cluster);
+  const startsBefore = createStartOrder(remaining, cluster, shareServers);
   return remaining.every((other) => {
     const method = chooseEvacuationMethod(other, cluster, config);
     return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other));
@@ -85,7 +88,9 @@ export function omitShutdownsBehindRefusal(
   const isShutDown = (guest: GuestFacts): boolean => chooseEvacuationMethod(guest, cluster, config) === 'shutdown';
   const hasRefused = ({ vmid }: GuestFacts): boolean => getAttempts(situation, vmid).failures.some(({ how }) => how === 'shutdown');
   // A guest whose next attempt waits for other guests must not hold those back.
-  const isInDoubt = remaining.some((guest) => hasRefused(guest) && isGuestReadyToEvacuate(guest, remaining, cluster, config));
+  const isInDoubt = remaining.some(
+    (guest) => hasRefused(guest) && isGuestReadyToEvacuate(guest, remaining, cluster, config, listShareServers(situation.run)),
+  );
   return isInDoubt ? queued.filter((guest) => hasRefused(guest) || !isShutDown(guest)) : queued;
 }
 
@@ -94,8 +99,13 @@ export function omitShutdownsBehindRefusal(
  *
  * @param others The guests that are waiting to start or are starting.
  */
-export function isGuestNextInStartOrder(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
-  const startsBefore = createStartOrder(others, cluster);
+export function isGuestNextInStartOrder(
+  guest: GuestFacts,
+  others: readonly GuestFacts[],
+  cluster: ClusterState,
+  shareServers: readonly ShareServer[] = [],
+): boolean {
+  const startsBefore = createStartOrder(others, cluster, shareServers);
   return others.every((other) => !startsBefore(other, guest));
 }
 
@@ -110,23 +120,55 @@ export function isHeldByStartDelay(guest: GuestFacts, others: readonly GuestFact
   return guests.some((other) => {
     const delayS = (other.config.known ? other.config.value.startDelayS : undefined) ?? 0;
     if (delayS === 0 || other.node !== guest.node || other.vmid === guest.vmid) return false;
-    if (others.some(({ vmid }) => vmid === other.vmid)) return other.vmid < guest.vmid && !createStartOrder(others, cluster)(guest, other);
+    if (others.some(({ vmid }) => vmid === other.vmid))
+      return other.vmid < guest.vmid && !createStartOrder(others, cluster, listShareServers(run))(guest, other);
     const { how, end, endedAtMs } = listMovesOfGuest(run, other.vmid).at(-1) ?? {};
     return how === 'start' && end === 'arrived' && endedAtMs !== undefined && measureAge(timeline, endedAtMs).ms < delayS * 1000;
   });
 }
 
+/** A file server that is still silent this long after its start no longer holds its clients back. */
+const shareServerStartupS = 5 * 60;
+
+/**
+ * Returns whether the guest would boot without a share, because the guest that serves it on this node is only just starting.
+ *
+ * @param starting The guests that are waiting to start or are starting. Among them, the start order decides who waits.
+ */
+export function isHeldByShareServer(
+  guest: GuestFacts,
+  node: string,
+  starting: readonly GuestFacts[],
+  { run, observed }: Situation,
+): boolean {
+  const isStarting = (vmid: number): boolean => starting.some((other) => other.vmid === vmid);
+  return (findLatestBaseline(guest.vmid, run)?.shareServers ?? []).some(({ vmid, endpoint }) => {
+    if (isStarting(vmid)) return !isStarting(guest.vmid);
+    const { cluster, guests } = observed.cluster();
+    const server = guests.find((other) => other.vmid === vmid && other.node === node);
+    if (server === undefined || endpoint === undefined || !getNodeOrThrow(cluster, node).online) return false;
+    return (observed.uptimeS(server) ?? Infinity) < shareServerStartupS && !observed.isPortAnswering(server, endpoint);
+  });
+}
+
 /**
  * Returns a function that says whether `first` must start before `second`. A guest that serves storage starts before the guests that use
- * it, regardless of their `startup` order.
+ * it, regardless of their `startup` order. One whose shares guests mount by themselves only goes first among those with the same order.
  */
-function createStartOrder(all: readonly GuestFacts[], cluster: ClusterState): (first: GuestFacts, second: GuestFacts) => boolean {
+function createStartOrder(
+  all: readonly GuestFacts[],
+  cluster: ClusterState,
+  shareServers: readonly ShareServer[],
+): (first: GuestFacts, second: GuestFacts) => boolean {
   // Few guests serve storage, and finding them once keeps each comparison independent of the number of guests.
   // Stryker disable next-line MethodExpression: the filter only saves time, because no guest depends on one that serves nothing.
   const servers = all.filter((guest) => listStoragesProvidedByMachine(guestToMachineIdentity(guest), cluster).length > 0);
+  const servesShares = (guest: GuestFacts): boolean => shareServers.some(({ vmid }) => vmid === guest.vmid);
   return (first, second) => {
     const deeperBy = getStorageDependencyDepth(second, servers, cluster) - getStorageDependencyDepth(first, servers, cluster);
-    return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
+    if (deeperBy !== 0) return deeperBy > 0;
+    if (getStartOrder(first) === getStartOrder(second)) return servesShares(first) && !servesShares(second);
+    return getStartOrder(first) < getStartOrder(second);
   };
 }
 

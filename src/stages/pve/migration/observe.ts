@@ -39,6 +39,7 @@ import {
 import { pollOperation } from './operation-watch.ts';
 import { isHeldInHaMaintenance } from './release-boundary.ts';
 import { beginRound, describeSituation, saveGuestLog, type FactReaders, type Round, type Session } from './session.ts';
+import { isPortAnswering } from '../../../clients/linux/service-check.ts';
 
 /** Evaluates a pure function of the situation, after reading the facts that it needs. */
 export async function evaluate<T>(decide: (situation: Situation) => T, round: Round): Promise<T> {
@@ -94,6 +95,7 @@ function createReaders(round: Round): FactReaders {
       const results = await Promise.all(mountPoints.map((path) => tryQuery(on(node), isShareUsableQuery(path))));
       return results.every((result) => result.known && result.value);
     },
+    isPortAnswering: (_guest, endpoint) => isPortAnswering(endpoint, context.runtime.ports),
     isQuorate: async (node) => (await runQuery(on(node), quorumQuery)).quorate,
     runningContainers: (node) => runQuery(on(node), runningContainersQuery),
     isHeldInMaintenance: (node, cluster) => Promise.resolve(isHeldInHaMaintenance(node, cluster, context)),

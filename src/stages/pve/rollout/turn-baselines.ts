@@ -25,6 +25,7 @@ import { emptyPackageSet, type PackageSet } from '../../../model/packages/packag
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { findNewKernel } from '../plan/reboot-reasons.ts';
 import { countLeadNodeFaults } from '../../../gates/open-damage.ts';
+import { locateShareServers } from '../discovery/share-servers.ts';
 
 const timeoutMs = 2 * 60_000;
 
@@ -99,8 +100,12 @@ export async function recordTurnBaselines(node: string, steps: readonly Step[], 
     scope === 'all'
       ? listRestartedGuests(node, cluster, plan, config)
       : steps.flatMap((step) => (step.kind === 'drain' ? listGuestsDisruptedByStep(step, cluster, plan, config) : []));
-  await recordGuestHealthBaselines(node, guests, context, (guest) =>
-    hosted.flatMap(({ server, vmid }) => (vmid === guest.vmid ? [server] : [])),
+  await recordGuestHealthBaselines(
+    node,
+    guests,
+    context,
+    (guest) => hosted.flatMap(({ server, vmid }) => (vmid === guest.vmid ? [server] : [])),
+    locateShareServers,
   );
   const migrated = valueOrDefault(cluster.guests, []).filter(
     (guest) =>

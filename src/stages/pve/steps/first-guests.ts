@@ -5,12 +5,15 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { canGoFirst, listStuckGuests } from '../guest-decisions/drain-retry.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listShareServers } from '../../../gates/file-servers.ts';
 
 export async function readFirstGuests(node: string, context: RunContext): Promise<readonly GuestFacts[]> {
   if (context.state().trigger !== 'timer') return [];
   const [cluster, { config }] = [context.getClusterState(), context.runtime];
   const record = await readRecordBeforeRun(node, context);
-  return listStuckGuests(node, record?.failedDrain, cluster, config).filter((guest) => canGoFirst(guest, cluster, config));
+  return listStuckGuests(node, record?.failedDrain, cluster, config).filter((guest) =>
+    canGoFirst(guest, cluster, config, listShareServers(context.state())),
+  );
 }
 
 /** Returns true if a shutdown that may fail again cannot wait until the reboot, because the drain would restart other guests before it. */

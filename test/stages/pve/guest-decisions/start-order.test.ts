@@ -8,6 +8,7 @@ import { config, guest, clusterState, storage, volume } from '../../../builders/
 import {
   isGuestNextInStartOrder,
   isGuestReadyToEvacuate,
+  isHeldByShareServer,
   isHeldByStartDelay,
   needsUnavailableShare,
   needsUnavailableSharedStorage,
@@ -182,4 +183,47 @@ for (const [what, other, journal, isHeld] of delays)
 test('a guest that is started again does not wait for its own delay', () => {
   const situation = buildSituation({ cluster: clusterState({ guests: [waiting] }), journal: startedAgo(1, 105) });
   assert.equal(isHeldByStartDelay(waiting, [], situation), false);
+});
+
+test('starts the server of a share first, unless the owner has set another order', () => {
+  const listNext = (guests: readonly GuestFacts[], ...servers: readonly number[]): readonly number[] =>
+    guests
+      .filter((one) =>
+        isGuestNextInStartOrder(
+          one,
+          guests,
+          clusterState(),
+          servers.map((vmid) => ({ vmid })),
+        ),
+      )
+      .map(({ vmid }) => vmid);
+  assert.deepEqual(listNext([mover, last], 104, 999), [104]);
+  assert.deepEqual(listNext([first, last], 104), [102]);
+  assert.deepEqual(listNext([mover, last], 101, 104), [101, 104]);
+});
+
+test('holds a client back for five minutes while the server of its share is starting', () => {
+  const endpoint = { host: '192.0.2.5', port: 445 };
+  const isHeld = (
+    uptimeS: number | undefined,
+    { answers = false, node = last.node, isFirewalled = false } = {},
+    starting = [mover],
+  ): boolean => {
+    const shareServers = [
+      { vmid: 999, endpoint },
+      { vmid: 104, ...(isFirewalled ? {} : { endpoint }) },
+    ];
+    const situation = buildSituation({
+      journal: [
+        [10, { type: 'guests.probed', turn: node, guests: [{ vmid: 101, kind: 'qemu', title: 'vm 101', probes: [], shareServers }] }],
+      ],
+      cluster: { ...clusterState(), guests: knownValue([mover, last]) },
+      facts: { uptimeS: () => uptimeS, isPortAnswering: () => answers },
+    });
+    return isHeldByShareServer(mover, node, starting, situation);
+  };
+  assert.deepEqual([isHeld(299), isHeld(300), isHeld(undefined)], [true, false, false]);
+  assert.deepEqual([isHeld(1, { answers: true }), isHeld(1, { node: 'pve3' }), isHeld(1, { isFirewalled: true })], [false, false, false]);
+  assert.deepEqual([isHeld(undefined, {}, [last]), isHeld(undefined, {}, [mover, last])], [true, false]);
+  assert.equal(isHeldByShareServer(mover, mover.node, [last], buildSituation()), false);
 });

@@ -1,0 +1,52 @@
+/** Adds a machine's NFS and SMB shares to the queries of its mounts, without another command. Source: `man fstab`, `man proc_pid_mounts`. */
+import type { ServerAddress } from '../../ports/net.ts';
+import { nonEmptyLines, type Query } from '../core/query.ts';
+import { mountsExpectedAfterBootQuery } from './autostart.ts';
+import { dataFileSystemMountsQuery } from './os-facts.ts';
+
+export interface MountsAndShares {
+  /** The result of the underlying query. */
+  readonly paths: readonly string[];
+  readonly servers: readonly ServerAddress[];
+  /** The mount points of the shares that are mounted at boot, but without which the boot goes on. */
+  readonly nofailShares: readonly string[];
+}
+
+export const activeMountsAndSharesQuery: Query<MountsAndShares> = addShares(dataFileSystemMountsQuery);
+export const fstabMountsAndSharesQuery: Query<MountsAndShares> = addShares(mountsExpectedAfterBootQuery);
+
+function addShares(query: Query<readonly string[]>): Query<MountsAndShares> {
+  return {
+    ...query,
+    parse: (result, host) => {
+      const paths = query.parse(result, host);
+      const entries = nonEmptyLines(result.stdout).flatMap((line): readonly Entry[] => {
+        const [source = '', path = '', type = '', options = ''] = line.trim().split(/\s+/);
+        return source.startsWith('#') ? [] : [{ source, path, type, options: options.split(',') }];
+      });
+      const nofailShares = entries.filter(isNofailShare).map(({ path }) => path.replace(/(?<=.)\/$/, ''));
+      return { paths, servers: entries.flatMap((entry) => findServer(entry) ?? []), nofailShares };
+    },
+  };
+}
+
+interface Entry {
+  readonly source: string;
+  readonly path: string;
+  readonly type: string;
+  /** They may contain a password. */
+  readonly options: readonly string[];
+}
+
+function isNofailShare({ type, options }: Entry): boolean {
+  const isOnDemand = options.includes('noauto') || options.includes('x-systemd.automount');
+  return /^(nfs4?|cifs|smb3|ceph)$/.test(type) && options.includes('nofail') && !isOnDemand;
+}
+
+/** The kernel adds the option `addr`, which also identifies a server whose name only the client can resolve. */
+function findServer({ source, type, options }: Entry): ServerAddress | undefined {
+  if (!/^(nfs4?|cifs|smb3)$/.test(type)) return undefined;
+  const address = options.find((option) => option.startsWith('addr='))?.slice('addr='.length);
+  const host = address ?? /^\/\/([^/]+)\//.exec(source)?.[1] ?? /^\[?([^/\]]+)\]?:\//.exec(source)?.[1] ?? '';
+  return /^[a-z\d][\w.:-]{0,252}$/i.test(host) ? { host, port: type.startsWith('nfs') ? 2049 : 445 } : undefined;
+}

@@ -1,0 +1,65 @@
+/** Protects the clients that write to a guest over SMB. Unlike a server under `machines`, the guest stays online and is never skipped for them. */
+import { ProcessStoppedError } from '../../engine/lifecycle/control-requests.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { getTimeLeftMs } from '../../engine/safety/time-left.ts';
+import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
+import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
+import { servesSmb } from '../../gates/file-servers.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { knownValue, valueOrDefault } from '../../model/query-result.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '../os-patching/steps/define-step.ts';
+import { listAwaitedWriters, readSambaWriters } from '../pve/discovery/samba-writers.ts';
+import { catchTransientError } from '../../engine/steps/transient-errors.ts';
+
+const maxWaitMs = 10 * 60_000;
+
+/** A step that has begun is finished without asking, because it may be the reason why the server does not answer. */
+function mustAskForWriters(step: MachineStep, context: RunContext): boolean {
+  return (
+    servesSmb(getListRecordedBeforePatching(step, 'ports', context) ?? []) && context.state().steps.get(step.id)?.status !== 'in-flight'
+  );
+}
+
+export function withWriterWait(handler: MachineStepHandler): MachineStepHandler {
+  return {
+    ...handler,
+    waitUntilReady: async (step, context) => {
+      const hasWaited = mustAskForWriters(step, context) && (await waitForWriters(step, context));
+      return (await handler.waitUntilReady?.(step, context)) === true || hasWaited;
+    },
+  };
+}
+
+/** Returns whether it had to wait. Most of a short window is left to the other guests. */
+function waitForWriters(step: MachineStep, context: RunContext): Promise<boolean> {
+  const limitMs = Math.min(maxWaitMs, getTimeLeftMs(context) / 4);
+  let hasWaited = false;
+  const poll = async (): Promise<PollResult<boolean>> => {
+    const error = await catchTransientError(() => refreshMachineConnectionTarget(step, context));
+    if (error !== undefined) {
+      hasWaited = true;
+      return { waitingFor: `the guest to be located: ${error.message}`, onTimeout: () => true };
+    }
+    const writers = await listAwaitedWriters(getHostShell(context, step.node), 'update', limitMs, context);
+    if (writers.length === 0) return { value: hasWaited };
+    hasWaited = true;
+    return { waitingFor: `${formatShortList([...new Set(writers)])} to finish writing`, onTimeout: () => true };
+  };
+  const createStopError = (): ProcessStoppedError => new ProcessStoppedError(step);
+  return waitUntil({ purpose: 'precondition', timeoutMs: maxWaitMs, pollMs: 5000, maxPollMs: 15_000, createStopError, poll }, context);
+}
+
+/** A server that is too broken to list its clients needs the rollback most, so only a known writer prevents it. */
+export function withWriterCheckBeforeRollback(handler: MachineStepHandler): MachineStepHandler {
+  return {
+    ...handler,
+    dependencies: async (step, memo, context) => {
+      const dependencies = (await handler.dependencies?.(step, memo, context)) ?? [];
+      if (!mustAskForWriters(step, context)) return dependencies;
+      const writers = valueOrDefault(await readSambaWriters(getHostShell(context, step.node)), []);
+      const activities = writers.map(({ client, file }) => `${client} is writing to ${file}`);
+      return [...dependencies, knownValue({ kind: 'clients-since-snapshot', activities } as const)];
+    },
+  };
+}

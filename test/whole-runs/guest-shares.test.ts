@@ -1,0 +1,122 @@
+/** Whole runs with a file server in a guest, and a client that mounts its share by itself. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runInlineScenario } from '../engine/harness.ts';
+
+const libc = 'pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }]';
+const fstab = (options: string): string => `files: { /etc/fstab: "//10.98.0.112/films /mnt/films cifs ${options} 0 0\\n" }`;
+const writer = (timing: string): string =>
+  `services: [smbd.service, nginx.service], work: [{ writer: alice, of: /srv/report.odt, ${timing} }]`;
+
+async function run(yaml: string): Promise<string> {
+  return (await runInlineScenario(`intent: The clients of a file server must come to no harm\n${yaml}`)).log.join('\n');
+}
+
+function rebootWithNas(startsAtBoot: boolean): Promise<string> {
+  return run(`
+world: lone-node
+guests:
+  111: { kind: lxc, name: media, on: pve1, storage: local, on-boot: ${startsAtBoot}, inside: { pending: [], ${fstab('nofail')} } }
+  112: { kind: lxc, name: nas, on: pve1, storage: local, on-boot: ${startsAtBoot}, inside: { answers-after: 90s, services: [smbd.service] } }
+config: { guests: { default: shutdown, patch: { 111: { name: media } } } }
+expect: { run: finished, nodes: { pve1: { reboots: 1 } }, guests: { each: { running: true, interruptions: 1 } } }
+`);
+}
+
+test('a client stops before a server that is not patched, and starts once that answers', async () => {
+  const log = await rebootWithNas(false);
+  assert.match(log, /ct 111 \(media\).* stopped[^]*ct 112 \(nas\).* shutting down/);
+  assert.doesNotMatch(log, /no longer mounted/);
+});
+
+test('a nofail share is reported if the node has started the client before its server', async () => {
+  assert.match(await rebootWithNas(true), /ct 111 \(media\): \/mnt\/films is no longer mounted/);
+});
+
+test('a client is not rolled back because its file server is', async () => {
+  const log = await run(`
+world: lone-node
+due: []
+guests:
+  110: { kind: lxc, name: wiki, on: pve1, storage: local, inside: { ${libc} } }
+  111: { kind: lxc, name: media, on: pve1, storage: local, inside: { ${libc}, update-command: { for: 90s }, ${fstab('_netdev')} } }
+  112:
+    { kind: lxc, name: nas, on: pve1, storage: local,
+      inside: { pending: [], answers-after: 2m, services: [smbd.service], update-command: { for: 30s, exit-code: 1, breaks: [smbd.service] } } }
+config:
+  guests:
+    patch: { 110: { name: wiki }, 111: { name: media, snapshot: true, update: update-media }, 112: { name: nas, snapshot: true, update: update-nas } }
+expect: { run: finished, guests: { 111: { interruptions: 1 }, 112: { interruptions: 1 } } }
+`);
+  assert.doesNotMatch(log, /no longer mounted/);
+});
+
+test('a client that restarts without its nofail share keeps its update and its snapshot', async () => {
+  const log = await run(`
+world: lone-node
+due: []
+guests:
+  111: { kind: lxc, name: media, on: pve1, storage: local, inside: { ${libc}, files: { /etc/fstab: "nas:/films /mnt/films nfs nofail 0 0\\n" } } }
+config: { guests: { patch: { 111: { name: media, snapshot: true } } } }
+do:
+  - { when: guests/ct 111 (media)/restart done, call: lies, times: 1000, command: cat /proc/self/mounts, says: "/dev/sda1 / ext4 rw 0 0\\n" }
+expect: { run: finished, guests: { 111: { interruptions: 1, snapshots: 1 } } }
+`);
+  assert.match(log, /\/mnt\/films is no longer mounted/);
+});
+
+test('a file server under guests.patch is patched after its writer has finished', async () => {
+  await run(`
+world: lone-node
+due: []
+guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { ${libc}, ${writer('for: 8m')} } } }
+config: { guests: { patch: { 112: { name: nas, snapshot: true } } } }
+expect: { run: finished, guests: { 112: { interruptions: 1, snapshots: 0 } } }
+`);
+});
+
+test('a writer that never finishes delays the update by ten minutes', async () => {
+  const log = await run(`
+world: lone-node
+due: []
+guests:
+  112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [{ name: tzdata, from: 2025a-1, to: 2025b-1 }], ${writer('for: 9h')} } }
+config: { guests: { patch: { 112: { name: nas, snapshot: true } } } }
+expect: { run: finished, guests: { 112: { interruptions: 0, snapshots: 0 } } }
+`);
+  assert.match(log, /T\+00:1[01]:.*\(nas\)\/upgrade: done/);
+});
+
+test('a file server under guests.patch is not rolled back under a writer', async () => {
+  const log = await run(`
+world: lone-node
+due: []
+guests:
+  112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], update-command: { for: 3m, exit-code: 1, breaks: [nginx.service] }, ${writer('after: 2m, for: 1h')} } }
+config: { guests: { patch: { 112: { name: nas, snapshot: true, update: update-nas } } } }
+expect: { run: finished, guests: { 112: { running: true, interruptions: 0, snapshots: 1 } } }
+`);
+  assert.match(log, /a rollback would discard that work: alice/);
+});
+
+test('a file server under guests.patch stops for its node after its writer has finished', async () => {
+  await run(`
+world: lone-node
+guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], ${writer('for: 4m')} } } }
+config: { guests: { default: shutdown, patch: { 112: { name: nas } } } }
+expect: { run: finished, nodes: { pve1: { reboots: 1 } } }
+`);
+});
+
+test('a container moves home once the server of its share answers', async () => {
+  const log = await run(`
+world: three-nodes
+due: [pve2]
+guests:
+  111: { kind: lxc, name: media, on: pve2, inside: { pending: [], ${fstab('_netdev')} } }
+  112: { name: nas, on: pve2, storage: local, inside: { answers-after: 2m, services: [smbd.service] } }
+config: { guests: { policy: { 112: shutdown }, patch: { 111: { name: media } } } }
+expect: { run: finished, guests: { each: { running: true, at-home: true } } }
+`);
+  assert.doesNotMatch(log, /no longer mounted/);
+});
