@@ -11,6 +11,8 @@ interface SchedulerWorld extends MigrationWorld {
 interface SimBackupJob extends Omit<BackupJobSpec, 'afterMs' | 'everyMs'> {
   /** Returns the first start after this time. */
   readonly findNextStartMs: (afterMs: number) => number;
+  /** True for a daily job in vzdump.cron, where Proxmox VE 7.0 and earlier stored them. */
+  readonly isInCron?: true;
 }
 
 /** The scheduler wakes once a minute, so a job starts some seconds after Proxmox VE has begun to report its following start. */
@@ -35,21 +37,34 @@ export class SimBackupJobs {
 
   /** Returns the rows of `/cluster/backup`. */
   listRows(): readonly Readonly<Record<string, string | number | readonly string[] | undefined>>[] {
-    return this.#jobs.map(({ storage, node, vmids, exclude, excludesPaths, schedule, findNextStartMs }, index) => {
+    return this.#jobs.map(({ storage, node, vmids, exclude, excludesPaths, schedule, findNextStartMs, isInCron }, index) => {
       const nextMs = findNextStartMs(this.#world.timers.now());
       return {
-        ...{ id: `backup-${index}`, type: 'vzdump', storage, node, enabled: 1 },
+        ...{ id: `backup-${index}`, storage, node, enabled: 1 },
         ...(vmids === undefined ? { all: 1, exclude: exclude?.join() } : { vmid: vmids.join() }),
         ...(excludesPaths === true ? { 'exclude-path': ['/var/lib/docker'] } : {}),
         schedule: schedule ?? new Date(nextMs).toISOString().slice(11, 16),
-        'next-run': Math.floor(nextMs / 1000),
+        ...(isInCron ? {} : { type: 'vzdump', 'next-run': Math.floor(nextMs / 1000) }),
       };
     });
   }
 
   /** Returns jobs.cfg, without the options that proxroll reads through the API. */
   formatConfig(): string {
-    return this.#jobs.map(({ storage }, index) => `vzdump: backup-${index}\n\tenabled 1\n\tstorage ${storage}\n\n`).join('');
+    return this.#jobs
+      .map(({ storage, isInCron }, index) => (isInCron ? '' : `vzdump: backup-${index}\n\tenabled 1\n\tstorage ${storage}\n\n`))
+      .join('');
+  }
+
+  /** Returns vzdump.cron, likewise without most options. */
+  formatCrontab(): string {
+    const lines = this.#jobs
+      .filter(({ isInCron }) => isInCron)
+      .map(({ storage, findNextStartMs }) => {
+        const start = new Date(findNextStartMs(this.#world.timers.now()));
+        return `${start.getUTCMinutes()} ${start.getUTCHours()} * * *           root vzdump --storage ${storage}\n`;
+      });
+    return lines.join('');
   }
 
   #schedule(job: SimBackupJob, afterMs: number): void {

@@ -28,7 +28,16 @@ export function renderClusterFile(world: ConfigFileWorld, path: string): string 
 
 export const listClusterFiles = (world: ConfigFileWorld): readonly string[] => [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg', 'ha/manager_status'],
-  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'user.cfg', 'jobs.cfg'],
+  ...[
+    'mapping/pci.cfg',
+    'mapping/usb.cfg',
+    'mapping/directory.cfg',
+    'sdn/zones.cfg',
+    'sdn/vnets.cfg',
+    'user.cfg',
+    'jobs.cfg',
+    'vzdump.cron',
+  ],
   ...world.nodes.map(({ name }) => `nodes/${name}/lrm_status`),
 ];
 
@@ -47,6 +56,7 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
     return pools.map((name) => `pool:${name}::${listMembers(name).join(',')}::\n`).join('');
   },
   'jobs.cfg': ({ backupJobs }) => backupJobs.formatConfig(),
+  'vzdump.cron': ({ backupJobs }) => backupJobs.formatCrontab(),
   'replication.cfg': (world) =>
     world.guests.all
       .filter(({ replicas }) => replicas.size > 0)

@@ -143,6 +143,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   deviceRolesQuery: () => ['0'],
   earlierKernelErrorsQuery: () => ['0'],
   earlierKernelWarningsQuery: () => ['0'],
+  backupJobsQuery: () => [0],
   guestBackupsQuery: () => ['pve1', 'local', 101],
   storedBackupsQuery: () => ['pve1', 'local'],
   diskSizesQuery: () => ['shared'],

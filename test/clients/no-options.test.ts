@@ -233,6 +233,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
   'aptTrialQuery',
+  'backupJobsQuery',
   'activeTriggersQuery',
   'userLingersQuery',
   'haStartedVmidsQuery',

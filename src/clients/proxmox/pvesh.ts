@@ -19,6 +19,7 @@ import {
 import type { Query } from '../core/query.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { findNextStartMs } from '../../model/time/schedule-times.ts';
 
 export function pveshGetCommand(path: string): ShellCommand {
   return withLargeOutputLimit(
@@ -107,24 +108,33 @@ const backupJobSchema = z.object({
   'next-run': optionalJsonField(lenientNumberSchema),
 });
 
-/** Lists the enabled jobs that have a next start. Proxmox VE reports none for the old jobs in vzdump.cron. */
-export const backupJobsQuery: Query<readonly ConfiguredBackupJob[]> = jsonQuery(
-  pveshGetCommand('/cluster/backup'),
-  z.array(backupJobSchema),
-  (jobs) =>
+/** Lists the enabled jobs of jobs.cfg and vzdump.cron that have a next start. */
+export function backupJobsQuery(nowMs: number): Query<readonly ConfiguredBackupJob[]> {
+  return jsonQuery(pveshGetCommand('/cluster/backup'), z.array(backupJobSchema), (jobs) =>
     jobs.flatMap((job) => {
       const { id = '', schedule = '', storage, node, enabled, 'next-run': nextRunS } = job;
-      if (enabled === false || nextRunS === undefined) return [];
+      const nextRunAtMs = nextRunS === undefined ? findNextCronStartMs(schedule, nowMs) : nextRunS * 1000;
+      if (enabled === false || nextRunAtMs === undefined) return [];
       return {
         id,
         schedule: toSingleLine(schedule, 128),
-        nextRunAtMs: nextRunS * 1000,
+        nextRunAtMs,
         selection: parseSelection(job),
         ...([job['exclude-path']].flat().some(Boolean) ? { excludesPaths: true as const } : {}),
         ...omitUndefined({ storage, node }),
       };
     }),
-);
+  );
+}
+
+/**
+ * Proxmox VE reports no next start for a job in vzdump.cron, only a schedule such as `03:00` or `wed,sun 03:00` in the node's time zone.
+ * Source: `convert_to_schedule` in PVE::API2::Backup.
+ */
+function findNextCronStartMs(schedule: string, nowMs: number): number | undefined {
+  const [, days = 'daily', time] = /^(?:([a-z,]{3,27}) )?(\d\d:\d\d)$/.exec(schedule) ?? [];
+  return time === undefined ? undefined : findNextStartMs([`${days} ${time}`], 'local', nowMs);
+}
 
 /** The precedence is that of `get_included_guests` in PVE::VZDump. `exclude` implies `all`. */
 function parseSelection({ pool, vmid, all, exclude }: z.infer<typeof backupJobSchema>): BackupJobSelection {

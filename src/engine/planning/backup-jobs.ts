@@ -11,7 +11,8 @@ import type { Runtime } from '../runtime.ts';
 
 export async function readBackupJobs(cluster: ClusterState, { ports }: Runtime): Promise<QueryResult<readonly BackupJob[]>> {
   const guests = valueOrDefault(cluster.guests, []);
-  return mapQueryResult(await tryQuery({ shell: ports.shell, host: { name: cluster.ownNode, own: true } }, backupJobsQuery), (jobs) =>
+  const query = backupJobsQuery(ports.clock.now());
+  return mapQueryResult(await tryQuery({ shell: ports.shell, host: { name: cluster.ownNode, own: true } }, query), (jobs) =>
     jobs.map(({ selection, ...job }) => ({
       ...job,
       vmids: guests.filter((guest) => isSelected(guest, selection)).map(({ vmid }) => vmid),

@@ -2,7 +2,7 @@
 
 export interface BackupJob {
   readonly id: string;
-  /** A calendar event such as `sun 01:00`. Only Proxmox VE interprets it. */
+  /** A calendar event such as `sun 01:00`. */
   readonly schedule: string;
   readonly nextRunAtMs: number;
   /** It is missing if the job leaves the choice to vzdump.conf. */

@@ -41,8 +41,9 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
     ({ storage, content }) => served.includes(storage) && content.includes('backup'),
   );
   if (!holdsBackups) return { running: [], next: [] };
-  const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery });
-  const nowMs = context.runtime.ports.clock.now();
+  const { clock } = context.runtime.ports;
+  const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery(clock.now()) });
+  const nowMs = clock.now();
   return {
     running: filterRunningTasks(unwrapQueryResultOrThrow(tasks))
       .filter(({ type }) => type === 'vzdump')

@@ -65,7 +65,7 @@ test('reads when a live migration ended, and the start that it caused on its tar
 });
 
 function parseSelections(...jobs: readonly object[]): readonly unknown[] {
-  return parsed(backupJobsQuery, JSON.stringify(jobs.map((job) => ({ 'next-run': 60, ...job })))).map(({ selection }) => selection);
+  return parsed(backupJobsQuery(0), JSON.stringify(jobs.map((job) => ({ 'next-run': 60, ...job })))).map(({ selection }) => selection);
 }
 
 test('reads which guests the enabled backup jobs select', () => {
@@ -83,6 +83,41 @@ test('reads any list of VMIDs in a backup job', () => {
   assertProperty(
     fc.property(fc.array(fc.integer({ min: 100, max: 999 })), fc.constantFrom(',', ';', ' '), (vmids, separator) => {
       assert.deepEqual(parseSelections({ vmid: vmids.join(separator) }), [{ kind: 'only', vmids: [...vmids].sort((a, b) => a - b) }]);
+    }),
+  );
+});
+
+/** It is Sunday, 1 March 2026, at 04:00 UTC. */
+function listCronStarts(zone: string, ...jobs: readonly object[]): readonly string[] {
+  const before = process.env['TZ'];
+  process.env['TZ'] = zone;
+  try {
+    return parsed(backupJobsQuery(Date.UTC(2026, 2, 1, 4)), JSON.stringify(jobs)).map(({ nextRunAtMs }) =>
+      new Date(nextRunAtMs).toISOString().slice(0, 16),
+    );
+  } finally {
+    if (before === undefined) delete process.env['TZ'];
+    else process.env['TZ'] = before;
+  }
+}
+
+test("calculates the next start of the enabled jobs in vzdump.cron, in the node's time zone", () => {
+  const jobs = ['05:01', '05:00', 'wed,sun 00:00', '25:00', '2020-01-01 03:00'].map((schedule) => ({ schedule, enabled: '1' }));
+  assert.deepEqual(listCronStarts('Europe/Berlin', ...jobs, { schedule: 'sat 01:00', enabled: '' }), [
+    '2026-03-01T04:01',
+    '2026-03-02T04:00',
+    '2026-03-03T23:00',
+  ]);
+});
+
+test('reads any days and time of a job in vzdump.cron', () => {
+  const week = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+  assertProperty(
+    fc.property(fc.subarray(week, { minLength: 1 }), fc.nat(1439), (days, minute) => {
+      const time = new Date(minute * 60_000).toISOString().slice(11, 16);
+      assert.deepEqual(listCronStarts('UTC', { schedule: `${days.join()} ${time}` }), [
+        `2026-03-0${2 + week.indexOf(days[0] ?? '')}T${time}`,
+      ]);
     }),
   );
 });

@@ -92,3 +92,19 @@ for (const start of ['02:00', '03:01'])
     await site.passNights();
     assert.match(await readStatus(site), /Open problem of pve1: not patched.{0,500}move either the backup job/);
   });
+
+test('a job in vzdump.cron is named in the plan, and goes first', async () => {
+  const guests = { 110: buildContainer('files', { pending: [securityFix] }, { backupMs: 60_000 }) };
+  const site = await NightlySite.create(guests, 'guests.patch: { all: { snapshot: true } }');
+  const { world } = site.program;
+  const firstMs = Date.parse('2026-03-02T03:04Z');
+  world.backupJobs.add({ storage: 'usb', isInCron: true, findNextStartMs: (atMs) => (atMs < firstMs ? firstMs : firstMs + dayMs) });
+  const backupsAtUpgrade: number[] = [];
+  world.log.listen(({ event }) => {
+    if (event.type === 'package.changed') backupsAtUpgrade.push(world.backups.all.length);
+  });
+  const { out: plan } = await site.program.calls(['plan']);
+  await site.passNights();
+  assert.deepEqual(backupsAtUpgrade, [1]);
+  assert.match(plan, /"03:04" to usb/);
+});

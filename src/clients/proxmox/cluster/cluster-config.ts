@@ -55,7 +55,8 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
 const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
-  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg', 'jobs.cfg'],
+  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg'],
+  ...['jobs.cfg', 'vzdump.cron'],
 ];
 
 /**
@@ -77,6 +78,8 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
     const [crs, maxWorkers] = [option('crs'), Number(option('max_workers'))];
     const storages = parseStorages(sections('storage.cfg'));
     const migrationNetwork = /(?:^|,)network=([^,]+)/.exec(option('migration') ?? '')?.[1];
+    // Every installation has this file, but usually only with comments and PATH.
+    const hasCronJobs = (texts.get('vzdump.cron') ?? []).some((line) => /^\d/.test(line));
     return {
       mappings: [
         ...parseMappings('pci', sections('mapping/pci.cfg')),
@@ -94,7 +97,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
       snippetFolders: findSnippetFolders(sections('storage.cfg')),
       ...omitUndefined({ storages, crs, migrationNetwork }),
       ...(maxWorkers >= 1 ? { maxWorkers } : {}),
-      ...(sections('jobs.cfg').some(({ type }) => type === 'vzdump') ? { hasBackupJobs: true } : {}),
+      ...(hasCronJobs || sections('jobs.cfg').some(({ type }) => type === 'vzdump') ? { hasBackupJobs: true } : {}),
     };
   },
 );

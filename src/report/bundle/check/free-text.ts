@@ -44,6 +44,7 @@ function filterLine(line: string, source: string, remove: Remove): string {
   if (/^(grep|head|cat|sudo): /.test(line) && !source.startsWith('/etc/pve/')) return line;
   if (/\/etc\/pve\/nodes.*\.conf\b/.test(source)) return filterGuestConfigLine(line, remove);
   if (/^\/etc\/pve\/.*\.cfg:/.test(source)) return filterSectionLine(line, remove);
+  if (source === '/etc/pve/vzdump.cron:') return filterCronLine(line, remove);
   if (source.startsWith('head -v -c 1000 ')) return filterHoldLine(line, remove);
   // A long number in the kernel's log may be a serial number.
   return /^(journalctl|dmesg) /.test(source) ? line.replaceAll(/\b\d{6,}\b/g, '0') : line;
@@ -58,6 +59,12 @@ function filterGuestConfigLine(line: string, remove: Remove): string {
 function filterSectionLine(line: string, remove: Remove): string {
   const [start, key = ''] = /^\s+([\w-]+)\s+(?=\S)/.exec(line) ?? [];
   return start === undefined || key.split(/[_-]/).every(isPublicOutputWord) ? line : start + remove(line.slice(start.length));
+}
+
+/** A job's options include mail addresses and notes. Its minute is enough to show that it is a job. */
+function filterCronLine(line: string, remove: Remove): string {
+  const [start = ''] = /^\d{1,2}\s/.exec(line) ?? [];
+  return start + remove(line.slice(start.length));
 }
 
 function filterHoldLine(line: string, remove: Remove): string {

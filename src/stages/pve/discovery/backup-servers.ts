@@ -63,7 +63,7 @@ export async function readImminentJobs(
   const target = { shell: runtime.ports.shell, host: getGuestCommandTarget(guest, cluster, runtime.config) };
   const { addresses, ...own } = await runQueries(target, { addresses: globalIpAddressesQuery, ...pbsScheduledJobsQueries });
   const served = listStoragesServedByMachine({ ...guestToMachineIdentity(guest), addresses: valueOrDefault(addresses, []) }, cluster);
-  const backups = served.length === 0 ? knownValue([]) : await tryQuery(getLocalShell(context), backupJobsQuery);
+  const backups = served.length === 0 ? knownValue([]) : await tryQuery(getLocalShell(context), backupJobsQuery(nowMs));
   if (!backups.known) return [backups];
   const jobs = [
     // Older releases cannot list every kind of job, so failed queries are ignored.

@@ -186,3 +186,9 @@ test('reads the snippets folder of every file storage, including the implicit on
   const moved = read({ 'storage.cfg': 'dir: local\n\tpath /data/vz\n\tcontent iso,snippets' });
   assert.deepEqual(moved.snippetFolders, { local: '/data/vz/snippets' });
 });
+
+test('finds backup jobs in vzdump.cron only if it has more than its header', () => {
+  const header = '# cluster wide vzdump cron schedule\n\nPATH="/usr/sbin:/usr/bin:/sbin:/bin"\n';
+  assert.equal(read({ 'vzdump.cron': header }).hasBackupJobs, undefined);
+  assert.equal(read({ 'vzdump.cron': `${header}0 3 * * 6 root vzdump --all 1` }).hasBackupJobs, true);
+});

@@ -28,10 +28,12 @@ const grepped = (path: string, text: string) =>
 
 for (const version of ['pve-8-files', 'pve-9-files'])
   test(`derives the same resources from the files of ${version} as Proxmox VE did`, async () => {
-    // The pools were recorded with -s, which changes nothing when the file can be read, and the configuration without jobs.cfg.
+    // The pools were recorded with -s, which changes nothing when the file can be read, and the configuration without backup jobs.
     const recordings = readRecordings(version).map((one) => ({
       ...one,
-      command: one.command.replace('grep -s ^pool:', 'grep ^pool:').replace(/vnets\.cfg \S+storage\.cfg$/, '$& /etc/pve/jobs.cfg'),
+      command: one.command
+        .replace('grep -s ^pool:', 'grep ^pool:')
+        .replace(/vnets\.cfg \S+storage\.cfg$/, '$& /etc/pve/jobs.cfg /etc/pve/vzdump.cron'),
     }));
     const own = { shell: createReplayShell(recordings), host: { name: 'pve1', own: true } };
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
