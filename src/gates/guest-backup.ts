@@ -22,6 +22,17 @@ function listDataVolumes({ volumes }: GuestConfig): readonly GuestVolume[] {
   return volumes.filter(({ key, use }) => (use === 'disk' || use === 'bind-mount') && !key.startsWith('unused'));
 }
 
+/** Names the disks and mounts that no backup of the guest contains, whoever makes it. */
+export function listVolumesLeftOut(kind: GuestKind, config: GuestConfig): readonly string[] {
+  return [
+    ...listDataVolumes(config)
+      .filter((volume) => !isInBackup(kind, volume))
+      .map(({ key, use, volume }) => `${key} (${use === 'bind-mount' ? volume : kind === 'qemu' ? 'backup=0' : 'no backup=1'})`),
+    ...(config.mapped ?? []).filter((device) => device.kind === 'dir').map(({ key, mapping }) => `${key} (${mapping})`),
+    ...(config.needs ?? []).filter(({ key, path }) => key === 'lxc.mount.entry' && !path.startsWith('/dev/')).map(({ path }) => path),
+  ];
+}
+
 function findPlugin({ storage }: GuestVolume, node: string, storages: readonly StorageFacts[]): string {
   return storages.find((row) => row.node === node && row.storage === storage)?.plugin ?? '';
 }
@@ -49,15 +60,8 @@ export function predictBackup(
   storage: string,
   storages: readonly StorageFacts[],
 ): PlannedBackup {
-  const volumes = listDataVolumes(config);
-  const included = volumes.filter((volume) => isInBackup(kind, volume));
-  const leftOut = [
-    ...volumes
-      .filter((volume) => !included.includes(volume))
-      .map(({ key, use, volume }) => `${key} (${use === 'bind-mount' ? volume : kind === 'qemu' ? 'backup=0' : 'no backup=1'})`),
-    ...(config.mapped ?? []).filter((device) => device.kind === 'dir').map(({ key, mapping }) => `${key} (${mapping})`),
-    ...(config.needs ?? []).filter(({ key, path }) => key === 'lxc.mount.entry' && !path.startsWith('/dev/')).map(({ path }) => path),
-  ];
+  const included = listDataVolumes(config).filter((volume) => isInBackup(kind, volume));
+  const leftOut = listVolumesLeftOut(kind, config);
   const hasSnapshots = (volume: GuestVolume) => [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(findPlugin(volume, node, storages));
   if (kind === 'qemu') return { storage, leftOut };
   if (!included.every(hasSnapshots) || chooseBackupMode({ kind, node }, config, storages) === 'suspend')

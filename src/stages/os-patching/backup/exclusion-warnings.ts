@@ -1,14 +1,16 @@
 /**
- * Warns if the backup that `backups.newest` requires is a container's only copy, and may lack files. It still counts, like one that lacks a
- * disk, because a refusal would end all patching for somebody who merely excludes a cache.
+ * Warns if the backup that `backups.newest` requires is a guest's only copy, and may lack files or volumes. It still counts, because a
+ * refusal would end all patching for somebody who merely excludes a cache or a media disk.
  */
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
+import { listVolumesLeftOut } from '../../../gates/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { changesSoftware, findPlannedBackup, takesSnapshot } from '../../../model/plan/protection.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
+import { formatShortList } from '../../../model/text/format.ts';
 import { queryExcludedPaths } from './plan-backup.ts';
 
 export async function listExclusionWarnings(
@@ -20,17 +22,27 @@ export async function listExclusionWarnings(
   const findings: Finding[] = [];
   for (const turn of machines.filter((one) => changesSoftware(one) && !takesSnapshot(one) && findPlannedBackup(one) === undefined)) {
     const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === turn.steps[0]?.guest?.vmid);
-    if (guest?.kind !== 'lxc') continue;
-    const isInJob = backupJobs.some(({ excludesPaths, vmids }) => excludesPaths === true && vmids.includes(guest.vmid));
+    if (guest === undefined) continue;
+    const isInJob =
+      guest.kind === 'lxc' && backupJobs.some(({ excludesPaths, vmids }) => excludesPaths === true && vmids.includes(guest.vmid));
     const paths = await queryExcludedPaths(guest, cluster, ports);
-    if (!isInJob && paths.known && paths.value === undefined) continue;
+    const volumes = guest.config.known ? listVolumesLeftOut(guest.kind, guest.config.value) : [];
+    const evidence = [
+      ...(volumes.length > 0 ? [`it leaves out ${formatShortList(volumes)}`] : []),
+      ...(isInJob ? ['exclude-path is set in its backup job'] : []),
+      ...(paths.known && paths.value !== undefined ? [`exclude-path is set in /etc/vzdump.conf on ${guest.node}`] : []),
+      ...[guest.config, paths].flatMap((result) => (result.known ? [] : result.why)),
+    ];
+    if (evidence.length === 0) continue;
+    // proxroll's own backup would differ only in the job's exclusions.
+    const remedy = isInJob && evidence.length === 1 ? 'give it the setting snapshot or backup under guests.patch' : 'back that data up too';
     findings.push({
       check: 'backups',
       severity: 'warning',
       subject: turn.node,
       headline: `the backup of ${turn.node} may lack files that its update changes`,
-      evidence: paths.known ? `exclude-path is set in ${isInJob ? 'its backup job' : `/etc/vzdump.conf on ${guest.node}`}` : paths.why,
-      advice: 'give it the setting snapshot or backup under guests.patch',
+      evidence: evidence.join('; '),
+      advice: `no action is needed for a cache or media; otherwise ${remedy}`,
     });
   }
   return findings;
