@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { toRunState, untilFinished } from '../report/run-fixtures.ts';
 import { runInlineScenario } from '../engine/harness.ts';
+import { computeGuestDowntimes } from '../../src/report/run-report/guest-downtime.ts';
 
 test('an upgrade that runs out of attempts is not reported as a timeout', async () => {
   const { events } = await runInlineScenario(`intent: The run must pause
@@ -45,16 +46,19 @@ test('the last line names a failed machine without repeating its failure', async
 });
 
 test("the downtime of a rollback includes the guest's boot", async () => {
-  const { printed } = (
-    await runInlineScenario(`intent: The guest must be rolled back
+  const { history, events } = await runInlineScenario(`intent: The guest must be rolled back
 world: three-nodes
 due: []
 guests: { 112: { name: wiki, on: pve2, config: { agent: '1' }, inside: { services: [nginx.service], update-command: { breaks: [nginx.service] } } } }
 config: { guests: { patch: { wiki: { snapshot: true, update: update } } } }
-expect: { run: finished }`)
-  ).history;
+expect: { run: finished }`);
   // The VM is started after 18 s, and its services count as back 11 s later. The further watch is no downtime.
-  assert.match(printed, /downtime: vm 112 \(wiki\) for (29|30) s/);
+  assert.match(history.printed, /downtime: vm 112 \(wiki\) for (29|30) s/);
+  const state = toRunState(events.map((event, index) => [index * 60, event]));
+  assert.deepEqual(
+    computeGuestDowntimes(state).map(({ excludesBoot }) => excludesBoot),
+    [false],
+  );
 });
 
 test('the final check says what it waits for', async () => {

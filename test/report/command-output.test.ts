@@ -314,14 +314,14 @@ test('lists guests that were down with their downtime, or counts them when there
     [20, { type: 'guest.leaving', kind: 'lxc', from: 'pve1', to: 'pve1', how: 'start', ...moved }],
     [25, { type: 'guest.arrived', on: 'pve1', tookMs: 5000, ...moved }],
   ];
-  assert.deepEqual(down(...movedButNotStarted), ['downtime: ct 9 for 15 s']);
-  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['downtime: vm 8 for 1 min 30 s, vm 7 for 1 min']);
+  assert.deepEqual(down(...movedButNotStarted), ['downtime: ct 9 for 15 s plus its boot']);
+  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['downtime: vm 8 for 1 min 30 s plus its boot, vm 7 for 1 min plus its boot']);
   assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
-    'downtime: 4 guests, the longest vm 3 for 1 min 35 s',
+    'downtime: 4 guests, the longest vm 3 for 1 min 35 s plus its boot',
   ]);
   const restartedByHa: TimedEvent = [10, { type: 'ha.interrupted', kind: 'lxc', on: 'pve2', ...moved }];
   assert.deepEqual(down(restartedByHa, ...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
-    'downtime: 4 guests, the longest vm 3 for 1 min 35 s, and also ct 9 while the HA manager restarted it',
+    'downtime: 4 guests, the longest vm 3 for 1 min 35 s plus its boot, and also ct 9 while the HA manager restarted it',
   ]);
 });
 
@@ -339,7 +339,7 @@ test('summarises updates, reboot reasons, migrations, remaining work and warning
             was left, because reboot is set to never
 
     nothing to do: pve3
-    downtime: ct 200 (web) for 9 s
+    downtime: ct 200 (web) for 9 s plus its boot
 
     warnings
       pve1: postfix.service has failed since the upgrade; next:

@@ -134,7 +134,8 @@ const guestHistory = object<Item<'guests'>>({
   on: currentNodeField,
   memoryBytes: [optional(number), "The guest's memory."],
   operations: [list(guestOperation), 'What happened to it, oldest first.', { formerly: 'legs' }],
-  interruptedMs: [number, 'An upper bound for the downtime that the run caused.'],
+  interruptedMs: [number, 'The downtime that the run caused, from each request to stop until the guest was seen running.'],
+  excludesBoot: [flag, 'True if the time that the guest took to boot comes on top of `interruptedMs`.'],
   mayHaveStopped: [flag, 'True if no downtime was seen, but a shutdown request may have taken effect unobserved.'],
 });
 

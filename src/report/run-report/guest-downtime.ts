@@ -6,14 +6,16 @@ import { isReportedAsStopping, listVmidsAwaitingStart } from '../../model/run/te
 import { isAtOrAfter, measureAge, type Timeline } from '../../model/time/age.ts';
 import { buildRecordedTimeline } from '../../model/time/clock-changes.ts';
 
-interface GuestDowntime {
+export interface GuestDowntime {
   readonly vmid: number;
   readonly title: string;
   /**
-   * The guest's downtime. It is an upper bound: it lasts from the request that stopped the guest until proxroll saw it running again.
+   * The guest's downtime. It lasts from the request that stopped the guest until proxroll saw it running again.
    * Restarts by the HA manager are not included.
    */
   readonly ms: number;
+  /** True if an outage was only measured until the guest's start, so that its services were away for longer. */
+  readonly excludesBoot: boolean;
 }
 
 type Span = readonly [fromMs: number, toMs: number];
@@ -32,30 +34,41 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
   // Spans are added up on a scale that ends with the last journal entry and does not jump with the wall clock.
   const toSteadyMs = (journalTimeMs: number): number => -measureAge(state.timeline, journalTimeMs).ms;
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
+  const unmeasuredBoots = new Set<number>();
   for (const {
     vmid,
     title,
     span: [fromMs, toMs],
     watchedMs = 0,
+    includesBoot = false,
   } of [...listRequestedOutages(state), ...listLateShutdownOutages(state), ...listNodeRebootOutages(state), ...listStepOutages(run)]) {
     const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs) - watchedMs];
+    if (!includesBoot) unmeasuredBoots.add(vmid);
     const known = guests.get(vmid);
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
     else known.spans.push(span);
   }
   return [...guests]
-    .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getTimeSpanUnionDurationMs(spans) }))
+    .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getTimeSpanUnionDurationMs(spans), excludesBoot: unmeasuredBoots.has(vmid) }))
     .filter(({ ms }) => ms > 0)
     .sort((a, b) => b.ms - a.ms || a.vmid - b.vmid);
+}
+
+export function formatDowntime(ms: number, excludesBoot: boolean): string {
+  return `${formatDuration(ms)}${excludesBoot ? ' plus its boot' : ''}`;
 }
 
 /** If more than this many guests were down, only the guest with the longest downtime is named. */
 const maxListedGuests = 3;
 
-/** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s, ct 120 (dns) for 9 s`. The list is empty if no guest was down. */
-export function formatGuestDowntimes(state: RunState): readonly string[] {
+/**
+ * Formats a line such as `downtime: vm 101 (home) for 2 min 6 s plus its boot`. The list is empty if no guest was down.
+ *
+ * @param detail - `brief` gives only the figures, for a line that has other results too.
+ */
+export function formatGuestDowntimes(state: RunState, detail: 'full' | 'brief' = 'full'): readonly string[] {
   const times = computeGuestDowntimes(state);
-  const measured = times.map(({ title, ms }) => `${title} for ${formatDuration(ms)}`);
+  const measured = times.map(({ title, ms, excludesBoot }) => `${title} for ${formatDowntime(ms, excludesBoot && detail === 'full')}`);
   const restarted = listContainersRestartedByHa(state);
   const subject = restarted.length > maxListedGuests ? pluralize(restarted.length, 'container') : restarted.join(' and ');
   const texts = [
@@ -78,6 +91,7 @@ interface Outage {
   readonly span: Span;
   /** For this long at the end of the span, the guest was back and only being watched. */
   readonly watchedMs?: number | undefined;
+  readonly includesBoot?: boolean | undefined;
 }
 
 /** Lists the outages that a step causes by itself. Unlike those of a drain or return, they have no events of their own. */
@@ -191,7 +205,15 @@ function listRollbackOutages(state: TimedRun): readonly Outage[] {
     const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/prove`);
     const toMs = verification?.status === 'done' ? verification.endedAtMs : findRecoveryTimeMs(vmid, known.endedAtMs, state);
     const watchedMs = verification?.status === 'done' ? verification.watchedMs : undefined;
-    return [{ vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, toMs], watchedMs }];
+    return [
+      {
+        vmid,
+        title: step.node,
+        span: [known.firstAtMs ?? known.startedAtMs, toMs],
+        watchedMs,
+        includesBoot: verification?.status === 'done',
+      },
+    ];
   });
 }
 
@@ -214,7 +236,9 @@ function listPatchRestartOutages({ steps, haActions }: RunState): readonly Outag
     // The HA manager has restarted this guest, for a time that proxroll has not measured.
     if (known.remembered['hasRestarted'] === true && haActions.some(({ title, restarted }) => title === step.node && restarted === true))
       return [];
-    return [{ vmid: step.guest.vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs] }];
+    // The step ends when the guest runs a command, which a container does before it has booted.
+    const includesBoot = step.guest.kind === 'qemu';
+    return [{ vmid: step.guest.vmid, title: step.node, span: [known.firstAtMs ?? known.startedAtMs, known.endedAtMs], includesBoot }];
   });
 }
 
@@ -238,7 +262,7 @@ function listFailedRestartOutages(state: TimedRun): readonly Outage[] {
     const rollback = listRollbackOutages(state).find((outage) => outage.vmid === vmid);
     const downAtMs = following?.how === 'start' ? following.startedAtMs : known.wentDown && fromMs;
     const toMs = rollback?.span[1] ?? (downAtMs === undefined ? undefined : findRecoveryTimeMs(vmid, downAtMs, state));
-    return toMs === undefined ? [] : [{ vmid, title: step.node, span: [fromMs, toMs], watchedMs: rollback?.watchedMs }];
+    return toMs === undefined ? [] : [{ ...rollback, vmid, title: step.node, span: [fromMs, toMs] }];
   });
 }
 

@@ -10,9 +10,11 @@ import { formatTimeOfDay } from '../terminal/time-format.ts';
 import {
   getTimeSpanUnionDurationMs,
   computeGuestDowntimes,
+  formatDowntime,
   listStepOutages,
   listUnconfirmedStops,
   type UnconfirmedStop,
+  type GuestDowntime,
 } from './guest-downtime.ts';
 
 export interface GuestHistoryEntry {
@@ -47,8 +49,10 @@ export interface GuestHistory {
    * from an older release that did not record the destination.
    */
   readonly on?: string;
-  /** An upper bound for the downtime that the run caused. */
+  /** The downtime that the run caused. */
   readonly interruptedMs: number;
+  /** True if the time that the guest took to boot comes on top of that. */
+  readonly excludesBoot?: true;
   /** True if no downtime was seen, but the guest was asked to stop and may have done so unobserved. */
   readonly mayHaveStopped?: true;
 }
@@ -63,7 +67,7 @@ export function buildGuestHistories(state: RunState, entries: readonly JournalEn
     ...listUnfinishedRebootEvents(state),
   ];
   const known = new Set(events.map(({ vmid }) => vmid));
-  const down = new Map(computeGuestDowntimes(state).map(({ vmid, ms }) => [vmid, ms]));
+  const down = new Map(computeGuestDowntimes(state).map((downtime) => [downtime.vmid, downtime]));
   const all = [...events, ...listLegacyHaEvents(state).filter(({ vmid }) => !known.has(vmid))].sort(
     (a, b) => a.leg.startedAtMs - b.leg.startedAtMs,
   );
@@ -73,7 +77,7 @@ export function buildGuestHistories(state: RunState, entries: readonly JournalEn
       buildGuestHistory(
         all.filter((guestEvent) => guestEvent.vmid === vmid),
         state,
-        down.get(vmid) ?? 0,
+        down.get(vmid),
       ),
     );
 }
@@ -91,7 +95,8 @@ interface GuestEvent {
  * Combines one guest's events, given in chronological order, into its history. Returns an empty list if none of the events affected the
  * guest.
  */
-function buildGuestHistory(events: readonly GuestEvent[], state: RunState, interruptedMs: number): readonly GuestHistory[] {
+function buildGuestHistory(events: readonly GuestEvent[], state: RunState, downtime: GuestDowntime | undefined): readonly GuestHistory[] {
+  const interruptedMs = downtime?.ms ?? 0;
   const operations: GuestHistoryEntry[] = [];
   let isDown = false;
   let on: string | undefined;
@@ -120,6 +125,7 @@ function buildGuestHistory(events: readonly GuestEvent[], state: RunState, inter
       operations,
       ...omitUndefined({ on: observed === undefined ? on : observed.on }),
       interruptedMs,
+      ...(downtime?.excludesBoot === true ? { excludesBoot: true } : {}),
       ...(interruptedMs === 0 && hasOpenStopRequest(vmid, state) ? { mayHaveStopped: true } : {}),
     },
   ];
@@ -351,7 +357,7 @@ function describeActiveEntry({ how, from, to = from }: GuestHistoryEntry): strin
 
 /** Describes the guest's downtime, or returns `undefined` if it kept running. */
 export function formatGuestInterruption(guest: GuestHistory): string | undefined {
-  if (guest.interruptedMs > 0) return `at most ${formatDuration(guest.interruptedMs)}`;
+  if (guest.interruptedMs > 0) return `at most ${formatDowntime(guest.interruptedMs, guest.excludesBoot === true)}`;
   if (wasGuestInterrupted(guest)) return 'while the HA manager restarted it';
   return guest.mayHaveStopped === true ? 'possibly' : undefined;
 }

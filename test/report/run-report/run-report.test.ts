@@ -298,6 +298,7 @@ test('shows every migration of a guest and its maximum downtime', () => {
       ['ct 200 (web)', 'pve2', 'pve1', 9000],
     ],
   );
+  assert.deepEqual(guests.map(formatGuestInterruption), [undefined, undefined, 'at most 9 s plus its boot']);
   const stopped: readonly TimedEvent[] = [
     ...untilReboot,
     [210, { type: 'guest.leaving', vmid: 9, kind: 'qemu', title: 'vm 9', from: 'pve2', to: 'pve2', how: 'shutdown' }],
