@@ -105,9 +105,9 @@
 
 #   The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither
 #   the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest
-#   must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have
-#   none from the last 8 days. For a guest with `backup: STORAGE`, a backup of this age on that storage saves a
-#   new one; with `any`, one of 24 hours.
+#   must not have failed. It counts even if it leaves out disks, bind mounts or paths. With `any`, no backup is
+#   required, and `proxroll check` only lists guests that have none from the last 8 days. For a guest with
+#   `backup: STORAGE`, a backup of this age on that storage saves a new one; with `any`, one of 24 hours.
 #   (text)
 #  newest: any
 

@@ -106,16 +106,16 @@ corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtoo
 corrupt could count counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create
 created created-by createunparsableoutputerror creation credentials crit critical crm-command cron crs crypto cryptsetup csv ct
 ctime curl current currently custom cut cve cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload
-daemon.err daemon_old_version daemons damage damaged dashboard_debug data data-raw database databases datacenter datacenter.cfg
-datallowconn datastore datastore.prune datastores datcollate datcollversion date dates datname day days db dbus dbus-broker dc dd
-deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest deadlines.rejoin
-deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring debian-based debian_frontend
-debug decide decide-again decides decision decisions declared declined deep default defaults defined degraded degraded-pool del
-delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants
-dependencies dependency depends deploy described describes description despite destroy destructive detached detail details
-detected determine determined device device-roles device-stats devices devmgr df did die diff differ differences different
-differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid disable disabled disables
-disabling disagree disarm disarmed discard discarded disconnected disconnects discord discovery discovery_portal disk
+daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw database databases datacenter
+datacenter.cfg datallowconn datastore datastore.prune datastores datcollate datcollversion date dates datname day days db dbus
+dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest
+deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring
+debian-based debian_frontend debug decide decide-again decides decision decisions declared declined deep default defaults defined
+degraded degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend
+dependant dependants dependencies dependency depends deploy described describes description despite destroy destructive detached
+detail details detected determine determined device device-roles device-stats devices devmgr df did die diff differ differences
+different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid disable disabled
+disables disabling disagree disarm disarmed discard discarded disconnected disconnects discord discovery discovery_portal disk
 disk-migration diskfullerror diskless disks disrupt disruption disrupts dist dist-upgrade distro-info-data disturbed dkms dl dm
 dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful
 dovecot dovecot-core down downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
@@ -348,18 +348,18 @@ userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16 utf
 valid validated value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose verification verified
 verify verifying version version_codename version_id versions veth vga vgname vgpu view virtiofs virtual visibility visible
 vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote
-votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzdump.conf vzmigrate vzshutdown vzstart vztmpl w wait
-wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned
-warning warning..warning warnings warns was watch watchdog watched watching way wc wd web web-interface web.listen-address webhook
-webserviceerror wed wednesday week weekly weeks went went-down were what when when-needed when-rebooting whenever where whereas
-whether which whichever while white_check_mark who whole whose why why-not wildcards will winding-down window window.closed
-windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with-sizes with_components
-withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words
-words.push work work-left work-remaining work.postponed worked worker workers working workloads works worse would writable write
-write-code-cache write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file
-x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you your
-yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg
-zpool zstd zvols zypper
+votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart
+vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants
+warn warned warning warning..warning warnings warns was watch watchdog watched watching way wc wd web web-interface
+web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down were what when when-needed
+when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why why-not wildcards will
+winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list
+with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without
+without-effect word words words.push work work-left work-remaining work.postponed worked worker workers working workloads works
+worse would writable write write-code-cache write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token
+x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year
+yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfspool zfspools zfsutils-linux zgenhostid
+zlib zod zone zones.cfg zpool zstd zvols zypper
 `;
 
 export const sourceFieldNames: string = `

@@ -40,7 +40,11 @@ for (const [kind, config, expected] of [
 ] as const)
   test(`with backups.newest, the plan says that the backup leaves out ${expected ?? 'nothing'}, and the guest is patched`, async () => {
     const guest = buildContainer('media', { pending: [app] }, { kind, config, backup: { storage: 'usb', ageMs: 0 } });
-    const site = await NightlySite.create({ 110: guest }, 'guests.patch: { all: { snapshot: false } }\nbackups.newest: 2d');
+    const site = await NightlySite.create(
+      { 110: guest },
+      'guests.patch: { all: { snapshot: false } }\nbackups.newest: 2d',
+      'targets: [media]',
+    );
     const { out } = await site.program.calls(['plan']);
     assert.equal(/it leaves out (\w+ \(.*?\))/.exec(out)?.[1], expected, out);
     await site.passNights();
