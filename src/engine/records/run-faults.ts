@@ -21,7 +21,7 @@ import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
-  if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(record, state);
+  if (result !== undefined && result !== 'verified' && result !== 'work-left') return addFailure(endEarlierSkip(record, state), state);
   if (state.completedMachines?.includes(record.title) === true) return record;
   if (result === undefined && state.phase === 'abandoned') return record;
   const leftOut = state.plan?.skippedMachines.find(({ subject }) => subject === record.title);
@@ -109,6 +109,13 @@ function isFailedUpdateWithheld({ title, harmfulUpdate }: MachineRecord, state: 
   const { withheld = [], withheldCommand } = findMachinePlan(title, state)?.set ?? {};
   const isFixRejected = withheld.some((update) => update.cause === 'rejected' && isSecurityUpdate(update));
   return withheldCommand !== undefined || (harmfulUpdate !== undefined && isFixRejected);
+}
+
+/** A turn that has changed the machine shows that its obstacle is gone, even if it has then failed for another reason. */
+function endEarlierSkip(record: MachineRecord, { nodesDone }: RunState): MachineRecord {
+  const hasTurnFailedLate =
+    record.lastTurn?.result !== 'failed-unchanged' && nodesDone.some((turn) => turn.node === record.title && hasTurnFailed(turn));
+  return hasTurnFailedLate ? { ...record, unfinished: record.unfinished?.filter(({ result }) => result !== 'skipped') } : record;
 }
 
 function addFailure(record: MachineRecord, state: RunState): MachineRecord {

@@ -17,3 +17,16 @@ for (const [what, breaks, expected] of [
     }
     assert.match(await site.print('status'), /update command .*failed.*pct restore NEW_VMID \S+110-2026_03_02/s);
   });
+
+test('stops reporting why a guest was skipped once it has had a turn, although its command keeps failing', async () => {
+  const fileSystems = { '/': { totalBytes: 8e9, freeBytes: 1e8 } };
+  const system = { pending: [fix], updateCommand: { exitCode: 1 }, fileSystems };
+  const site = await FailingSite.create([system], 'snapshot: true, update: update-app');
+  await site.passNights(1);
+  assert.match(await site.print('status'), /not patched.*99 % full/);
+  site.getSystem(110).fileSystems['/'] = { totalBytes: 8e9, freeBytes: 6e9 };
+  assert.deepEqual(await site.passNights(1), ['110 libexpat1, 110 update-app']);
+  const status = await site.print('status');
+  assert.match(status, /update failed/);
+  assert.doesNotMatch(status, /not patched|% full/);
+});
