@@ -18,7 +18,9 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'guest.stopped' && event.cause === 'shutdown' && !wasShutDownByOperator(facts, event.node, index)) {
       const policy = readGuestPolicyAt(event.vmid, index, history);
-      const isExempt = arrivedDuringTurn(event.vmid, event.node, index, history) || ignoredEarlierShutdown(event.vmid, index, history);
+      const isExempt =
+        arrivedDuringTurn(event.vmid, event.node, index, history) ||
+        (ignoredEarlierShutdown(event.vmid, index, history) && precedesRestartMigration(event.node, index, history));
       if (policy === 'shutdown' && !isExempt) down.set(event.vmid, event);
     }
     if (event.type === 'apt.started' && event.what === 'upgrade')
@@ -39,6 +41,15 @@ function ignoredEarlierShutdown(vmid: number, index: number, { world, journal }:
   const beganAtMs = journal.filter(({ at, event }) => at <= index && event.type === 'run.began').at(-1)?.atMs ?? -Infinity;
   const requests = world.guests.find(vmid)?.shutdownRequests ?? [];
   return requests.filter(({ atMs }) => atMs < beganAtMs).at(-1)?.timesOut === true;
+}
+
+/** Returns true if a container is restarted on another node between this event and the node's upgrade. */
+function precedesRestartMigration(node: string, index: number, { facts }: RunHistory): boolean {
+  for (const { event } of facts.slice(index)) {
+    if (event.type === 'guest.stopped' && event.node === node && event.cause === 'restart-migration') return true;
+    if (event.type === 'apt.started' && event.node === node && event.what === 'upgrade') return false;
+  }
+  return false;
 }
 
 /** The guest states that the cluster reports can be this old, because pvestatd broadcasts every 10 s. */

@@ -11,6 +11,9 @@ import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { createTestWorld } from '../test-world.ts';
 import type { TestWorld } from '../test-world.ts';
 import { toStoredEvent } from '../../../src/model/stored-names.ts';
+import { checkDeadlinesMet } from '../../../sim/invariants/deadlines.ts';
+import { checkGuestDowntime } from '../../../sim/invariants/downtime.ts';
+import { checkTemporaryChangesReverted } from '../../../sim/invariants/journal.ts';
 
 type JournalEvent = RunHistory['journal'][number]['event'];
 
@@ -367,4 +370,63 @@ test('a healthy run violates no invariant', () => {
     { type: 'node.rejoined', node: 'pve2' },
   ];
   assert.deepEqual(listBrokenInvariants(history({ events: well })), []);
+});
+
+test('excuses a blocked LRM only if its node was already in maintenance, and this run has not blocked it', () => {
+  const change = { kind: 'lrm-blocked', node: 'pve2' } as const;
+  const findViolation = (maintenance: readonly string[], journal: readonly JournalEvent[] = []) => {
+    const run = history({ journal });
+    run.world.node('pve2').files.set('/etc/systemd/system/pve-ha-lrm.service.d/proxroll.conf', '');
+    return checkTemporaryChangesReverted({ ...run, atStart: { maintenance, noout: [] } });
+  };
+  const violation = 'pve-ha-lrm is still blocked on pve2';
+  assert.equal(findViolation(['pve2']), undefined);
+  assert.equal(findViolation(['pve3']), violation);
+  assert.equal(
+    findViolation(
+      ['pve2'],
+      [
+        { type: 'change.made', change },
+        { type: 'change.reverted', change },
+      ],
+    ),
+    violation,
+  );
+});
+
+test('ends the time of a step only with the skip of its own node, which must come in time', () => {
+  const isLate = (skipped: string | undefined, skipHours: number): boolean => {
+    const reason = { headline: 'no repository', evidence: '', advice: '' };
+    const limit = skipped === undefined ? {} : { limit: { ...reason, nodes: [skipped], skips: 'node' as const } };
+    const warned: JournalEvent = { type: 'warned', subject: 'pve1', ...reason, ...limit };
+    const journal = [planned('upgrade'), started('pve/pve1/upgrade'), warned, paused];
+    return checkDeadlinesMet(history({ journal, hours: { 2: skipHours, 3: 3 } })) !== undefined;
+  };
+  assert.deepEqual([isLate('pve1', 0), isLate('pve1', 3), isLate('pve2', 0), isLate(undefined, 0)], [false, true, true, true]);
+});
+
+test('allows an early shutdown only if the guest ignored its last one, and a container of its node is restarted next', () => {
+  const stop = (vmid: number, node: string, cause: 'shutdown' | 'restart-migration'): WorldEvent => ({
+    type: 'guest.stopped',
+    vmid,
+    title: `guest ${vmid}`,
+    node,
+    cause,
+    why: '',
+  });
+  const [shutdown, move] = [stop(101, 'pve1', 'shutdown'), stop(120, 'pve1', 'restart-migration')];
+  const upgrade: readonly WorldEvent[] = [
+    { type: 'apt.started', node: 'pve1', what: 'upgrade', guests: [] },
+    { type: 'apt.ended', node: 'pve1', what: 'upgrade', exitCode: 0 },
+  ];
+  const findViolation = (timeouts: readonly boolean[], events: readonly WorldEvent[]) => {
+    const run = history({ events, journal: [began], config: { guests: { policy: { 101: 'shutdown' } } } });
+    run.world.guest(101).shutdownRequests.push(...timeouts.map((timesOut) => ({ atMs: 0, timesOut })));
+    return checkGuestDowntime(run);
+  };
+  const violation = 'guest 101 stayed down while pve1 was upgraded';
+  assert.equal(findViolation([true], [shutdown, move, ...upgrade]), undefined);
+  assert.equal(findViolation([true, false], [shutdown, move, ...upgrade]), violation);
+  assert.equal(findViolation([true], [shutdown, ...upgrade, move]), violation);
+  assert.equal(findViolation([true], [shutdown, stop(120, 'pve2', 'restart-migration'), ...upgrade]), violation);
 });
