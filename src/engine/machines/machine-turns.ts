@@ -17,7 +17,7 @@ import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from './planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
-import { executeTurnStep } from './skipped-turns.ts';
+import { executeTurnStep, skipDeletedGuests } from './skipped-turns.ts';
 import { endSuccessfulTurn, executeUndoSteps, hasMachineUndoStarted, isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { isRestartStep, isUnverifiedSinceSnapshot, mustFinishBeforePause, wasVerifiedWithoutRestart } from './turn-progress.ts';
 import { getMachinePatchSteps, isGuestRestartDeferredToNodeReboot, insertPrecheckStep } from './turn-steps.ts';
@@ -59,6 +59,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   const { plan } = context.state();
   const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
   const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
+  await skipDeletedGuests(machinePlans, context);
   const queues = { restarts: (context.perRun.restartQueue ??= new RestartQueue()), backups: createSemaphore(1) };
   const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
   const running = new Map<MachinePlan, Promise<void>>();

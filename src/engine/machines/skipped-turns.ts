@@ -1,4 +1,4 @@
-/** Ends a turn whose guest cannot be backed up or spared as a skip. That says nothing about the update, so it does not count as a failure. */
+/** Ends a turn whose guest is gone, or cannot be backed up or spared, as a skip. That says nothing about the update, so it is no failure. */
 import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
@@ -7,8 +7,10 @@ import type { RunContext } from '../run-context.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { toMachineFailure } from '../steps/failures.ts';
-import { handleMachineFailure, revertChangesOfMachine } from './turn-outcome.ts';
+import { handleMachineFailure, hasMachineUndoStarted, isMachineFinishedOrSkipped, revertChangesOfMachine } from './turn-outcome.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { isGuestGoneAfterPause } from './deleted-guests.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
@@ -18,17 +20,32 @@ export async function executeTurnStep(step: MachineStep, context: RunContext, re
   try {
     await executeStep(step, context, undefined, remembered);
   } catch (error) {
-    if (error instanceof GuestSkippedError) await endSkippedTurn(step, error, context);
+    if (error instanceof GuestSkippedError) await endSkippedTurn(step, describeSkip(error, context), context);
     else await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
   }
 }
 
-async function endSkippedTurn(step: MachineStep, { draft }: GuestSkippedError, context: RunContext): Promise<void> {
+/** A guest that is being rolled back has already failed. */
+export async function skipDeletedGuests(turns: readonly MachinePlan[], context: RunContext): Promise<void> {
+  for (const step of turns.flatMap(({ steps }) => steps.slice(0, 1)))
+    if (
+      isGuestGoneAfterPause(step.guest, context) &&
+      !isMachineFinishedOrSkipped(step.node, context) &&
+      !hasMachineUndoStarted(step.node, context)
+    )
+      await endSkippedTurn(step, 'the guest has been deleted', context);
+}
+
+function describeSkip({ draft }: GuestSkippedError, context: RunContext): string {
+  const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
+  return `${headline} (${evidence}); next: ${advice}`;
+}
+
+async function endSkippedTurn(step: MachineStep, why: string, context: RunContext): Promise<void> {
   const { node } = step;
   // A server has been taken out of service for a backup that freezes it.
   await revertChangesOfMachine(node, context);
   await warnAboutFailedHooks(await endTurnDisruptions(node, 'failed', context), context);
-  const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
   await context.record({
     type: 'node.done',
     node,
@@ -37,6 +54,6 @@ async function endSkippedTurn(step: MachineStep, { draft }: GuestSkippedError, c
     rebooted: false,
     isCutShort: true,
     isSkippedForFault: true,
-    left: [`${headline} (${evidence}); next: ${advice}`],
+    left: [why],
   });
 }

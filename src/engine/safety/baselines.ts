@@ -8,6 +8,7 @@ import type { RunContext } from '../run-context.ts';
 import type { MachinePatchStage, RecoveryProbeTarget } from '../runtime.ts';
 import { replaceEditedChecks } from './configured-checks.ts';
 import { compareWithBaseline, omitProbesInsideWithdrawnGuest } from './health-probes.ts';
+import { isGuestGoneAfterPause } from '../machines/deleted-guests.ts';
 
 /** Lists the baselines of the guests that were restarted, the machines that were patched successfully, and the nodes that serve storage. */
 export function listRunBaselines(context: RunContext): readonly MachineBaseline[] {
@@ -55,7 +56,7 @@ export function listPatchedMachines(
 }
 
 /**
- * Builds the probes for these baselines. A machine whose own update has failed is omitted, because it has been reported.
+ * Builds the probes for these baselines. It omits a deleted guest, and a machine whose own update has failed and been reported.
  *
  * @param isFinal - True for the last comparison of the run.
  */
@@ -66,7 +67,7 @@ export function buildRecoveryTargets(
 ): readonly RecoveryProbeTarget[] {
   const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
   return baselines
-    .filter((recorded) => !failed.has(recorded.title) && !isReplaced(recorded, context))
+    .filter((recorded) => !failed.has(recorded.title) && !isReplaced(recorded, context) && !isGuestGoneAfterPause(recorded.guest, context))
     .map((recorded) => {
       const allowed = replaceEditedChecks(omitProbesInsideWithdrawnGuest(recorded, context), context);
       const baseline = isAwaitingOwnVerification(allowed.title, context) ? { ...allowed, system: {} } : allowed;
