@@ -8,6 +8,7 @@ export const runControlGroup: AreaGroup = {
     'src/engine/schedules/take-turns.ts',
     'src/engine/schedules/update-queue.ts',
     'src/engine/schedules/retries.ts',
+    'src/engine/schedules/paused-approval.ts',
     'src/engine/schedules/retry-scope.ts',
     'src/engine/schedules/unfinished-runs.ts',
     'src/engine/run-context.ts',

@@ -110,6 +110,7 @@ function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | unde
   const counts = new Map<string, number>();
   for (const { atMs, event } of journal) {
     if (event.type !== 'run.began' || event.trigger !== 'timer') continue;
+    if (continuesPausedPlan(event.run, journal)) continue;
     const name = event.schedule?.name ?? 'default';
     const count = (counts.get(name) ?? 0) + 1;
     if (!leavesWork(journal.flatMap((entry) => (entry.run === event.run ? entry.event : [])))) counts.set(name, count);
@@ -117,6 +118,28 @@ function findUnscheduledRun({ timerStarts, journal }: RunHistory): string | unde
       return `the timer began run ${event.run} for schedule ${name}, which was not due`;
   }
   return undefined;
+}
+
+/** Returns true for a run beside a paused, approved run of its schedule that plans only guests and machines which that run has not done. */
+function continuesPausedPlan(run: string, journal: Run): boolean {
+  const start = journal.findIndex((entry) => entry.run === run);
+  const began = journal[start]?.event;
+  if (began?.type !== 'run.began') return false;
+  const approved = journal.findIndex(
+    ({ run: other = '', event }) =>
+      began.pausedRuns?.includes(other) === true &&
+      event.type === 'plan.made' &&
+      event.approval !== undefined &&
+      event.plan.schedule?.name === began.schedule?.name,
+  );
+  if (approved < 0) return false;
+  const done = journal
+    .slice(approved, start)
+    .flatMap(({ run: other, event }) =>
+      other === journal[approved]?.run && event.type === 'node.done' && event.packages > 0 ? event.node : [],
+    );
+  const plans = journal.flatMap((entry) => (entry.run === run && entry.event.type === 'plan.made' ? entry.event.plan : []));
+  return plans.every(({ nodePlans, machines = [] }) => nodePlans.length === 0 && machines.every(({ node }) => !done.includes(node)));
 }
 
 /** A run leaves work if it was refused or postponed, has skipped a node or approved work for an obstacle, or has met an outage. */

@@ -84,10 +84,13 @@ export async function saveUsedApproval(store: StateStore, approval: PlanApproval
   await store.write(getApprovalPath(schedule, 'used'), `${JSON.stringify(approval)}\n`);
 }
 
+/** Both `restore` and `copy` make the approval valid again. With `copy`, the unfinished run also keeps it for its own retries. */
+export type UsedApprovalAction = 'restore' | 'copy' | 'delete';
+
 /** An approval that was given during the run is newer, so it is never replaced. */
-export async function settleUsedApproval(store: StateStore, schedule: string, action: 'restore' | 'delete'): Promise<void> {
+export async function settleUsedApproval(store: StateStore, schedule: string, action: UsedApprovalAction): Promise<void> {
   const used = await readApprovalFile(store, schedule, 'used');
   if (used === undefined) return;
-  if (action === 'restore' && (await readApprovalFile(store, schedule)) === undefined) await saveApproval(store, used, schedule);
-  await store.remove(getApprovalPath(schedule, 'used'));
+  if (action !== 'delete' && (await readApprovalFile(store, schedule)) === undefined) await saveApproval(store, used, schedule);
+  if (action !== 'copy') await store.remove(getApprovalPath(schedule, 'used'));
 }

@@ -18,16 +18,8 @@ import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-
 import { findScheduleOfRun } from './holding-run.ts';
 import type { QueuedStart, ScheduleQueue, UnservedStart } from './queue.ts';
 import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
-
-type WorkState =
-  | { readonly kind: 'settled' | 'in-progress' }
-  | {
-      readonly kind: 'due';
-      readonly triedAtMs: number;
-      readonly notBeforeMs?: number;
-      readonly restoresApproval: boolean;
-      readonly completed: readonly string[];
-    };
+import { readWorkBesidePausedRun } from './paused-approval.ts';
+import type { WorkState } from './work-state.ts';
 
 /** Returns when the next window opens, or `undefined` if there is none or the schedule starts by the end of that window anyway. */
 export function findRetryMs({ times, config }: Schedule, triedAtMs: number, notBeforeMs = 0): number | undefined {
@@ -64,7 +56,7 @@ export async function listRetries(store: StateStore, config: Config, queue: Sche
     const schedule = findSchedule(config, name);
     if (schedule === undefined || queue.waiting.some((start) => start.name === name)) continue;
     const work = await readWorkState(store, schedule, unserved);
-    const dueAtMs = work.kind === 'due' ? findRetryMs(schedule, work.triedAtMs, work.notBeforeMs) : undefined;
+    const dueAtMs = work.kind === 'due' ? (work.retryAtMs ?? findRetryMs(schedule, work.triedAtMs, work.notBeforeMs)) : undefined;
     if (dueAtMs !== undefined) retries.push({ name, dueAtMs, isRetry: true });
   }
   return retries;
@@ -90,7 +82,7 @@ export async function settleUnservedStarts(store: StateStore, config: Config, qu
     const work = schedule && (await readWorkState(store, schedule, start));
     // A manual run may use another configuration file, so an unknown schedule need not have been removed.
     if (work === undefined || work.kind === 'in-progress') unserved.push(start);
-    else await settleUsedApproval(store, start.name, work.kind === 'due' && work.restoresApproval ? 'restore' : 'delete');
+    else await settleUsedApproval(store, start.name, work.kind === 'due' ? work.approvalAction : 'delete');
     if (work?.kind === 'due') unserved.push({ ...start, triedAtMs: work.triedAtMs });
   }
   const waiting = queue.waiting.filter(({ name, isRetry }) => isRetry !== true || unserved.some((start) => start.name === name));
@@ -100,7 +92,7 @@ export async function settleUnservedStarts(store: StateStore, config: Config, qu
 async function readWorkState(store: StateStore, schedule: Schedule, start: UnservedStart): Promise<WorkState> {
   const work = await judgeLaterRuns(store, schedule, start);
   if (work.kind !== 'due' || !triggerRequiresPlanApproval({ kind: 'timer' }, schedule.config)) return work;
-  const used = work.restoresApproval ? await readApprovalFile(store, schedule.name, 'used') : undefined;
+  const used = work.approvalAction === 'delete' ? undefined : await readApprovalFile(store, schedule.name, 'used');
   return (used ?? (await readApprovalFile(store, schedule.name))) === undefined ? { kind: 'settled' } : work;
 }
 
@@ -110,27 +102,34 @@ async function judgeLaterRuns(
   { triedAtMs, firstTriedAtMs = triedAtMs }: UnservedStart,
 ): Promise<WorkState> {
   const headers = await listRunHeaders(store);
-  const newest = headers.filter((header) => findScheduleOfRun(header) === schedule.name).at(-1);
+  const runs = headers.filter((header) => findScheduleOfRun(header) === schedule.name);
+  const newest = runs.at(-1);
   const stored = newest && (await readRun(store, newest.run));
   // A damaged journal may hide a cancellation.
   if (stored?.readable === false && (newest?.beganAtMs ?? Infinity) >= triedAtMs) return { kind: 'settled' };
   const state = stored?.readable === true ? stored.state : undefined;
+  const hasPausedRun = state?.phase === 'paused' || state?.pausedRuns !== undefined;
+  if (hasPausedRun && triggerRequiresPlanApproval({ kind: 'timer' }, schedule.config)) {
+    const work = await readWorkBesidePausedRun(store, schedule, runs, triedAtMs);
+    if (work !== undefined) return work;
+  }
   if (state !== undefined && !isRunOver(state)) return { kind: 'in-progress' };
   const fullRuns = headers.filter(
     (header) => findScheduleOfRun(header) === undefined && header.isUnrestricted === true && (header.beganAtMs ?? 0) > triedAtMs,
   );
   if ((await findLastSuccess(store, fullRuns)) !== undefined) return { kind: 'settled' };
   if (state?.hasMissedStart === true && state.phase === 'finished' && state.beganAtMs < firstTriedAtMs)
-    return { kind: 'due', triedAtMs: Math.max(triedAtMs, state.lastAtMs), restoresApproval: false, completed: [] };
+    return { kind: 'due', triedAtMs: Math.max(triedAtMs, state.lastAtMs), approvalAction: 'delete', completed: [] };
   const own = state !== undefined && state.lastAtMs > firstTriedAtMs ? state : undefined;
   const byHand = await listMachinesPatchedByHand(store, headers, own?.beganAtMs ?? firstTriedAtMs, schedule.config.upgrade === 'none');
   if (own !== undefined && isCaughtUp(listDueMachines(own), byHand)) return { kind: 'settled' };
   const completed = [...new Set([...(own === undefined ? [] : listCompletedMachines(own)), ...byHand])].sort();
   const notBeforeMs = own !== undefined && leavesWorkDue(own) ? findEarliestRetryMs(own) : 0;
   if (state === undefined || state.lastAtMs <= triedAtMs || state.refused !== undefined)
-    return { kind: 'due', triedAtMs, notBeforeMs, restoresApproval: false, completed };
+    return { kind: 'due', triedAtMs, notBeforeMs, approvalAction: 'delete', completed };
   if (!leavesWorkDue(state)) return { kind: 'settled' };
-  return { kind: 'due', triedAtMs: state.lastAtMs, notBeforeMs, restoresApproval: keepsApproval(schedule, state, notBeforeMs), completed };
+  const approvalAction = keepsApproval(schedule, state, notBeforeMs) ? 'restore' : 'delete';
+  return { kind: 'due', triedAtMs: state.lastAtMs, notBeforeMs, approvalAction, completed };
 }
 
 /** A node that is always skipped must not keep the schedule's later starts to old versions, so that approval ends with the last retry. */
