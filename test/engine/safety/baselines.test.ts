@@ -56,6 +56,20 @@ const withoutGuests: Partial<NodePatchStage> = {
   discover: async (runtime) => ({ ...(await patchRunStages.nodes.discover(runtime)), guests: unknownValue('no answer') }),
 };
 for (const [state, nodes, titles] of [
+  ['known', {}, ['nas', 'vm 120']],
+  ['unknown', withoutGuests, ['nas', 'vm 120', 'vm 130']],
+] as const)
+  test(`after a pause, probes ${titles.join(', ')} if vm 130 is deleted and the guests are ${state}`, async () => {
+    const harness = await createRun({ nodes });
+    const guests = [120, 130].map((vmid): MachineBaseline => ({ title: `vm ${vmid}`, guest: { vmid, kind: 'qemu' }, probes: [] }));
+    const listProbed = () =>
+      buildRecoveryTargets([{ title: 'nas', probes: [] }, ...guests], false, harness.context).map(({ subject }) => subject);
+    assert.deepEqual(listProbed(), ['nas', 'vm 120', 'vm 130']);
+    await harness.record({ type: 'run.paused', code: 'asked', headline: '', evidence: '', advice: '' });
+    assert.deepEqual(listProbed(), titles);
+  });
+
+for (const [state, nodes, titles] of [
   ['known', {}, ['nas']],
   ['unknown', withoutGuests, ['nas', 'vm 120 (shop)']],
 ] as const)
