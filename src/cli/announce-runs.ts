@@ -73,7 +73,9 @@ async function announceNextRun(
   const blockingRun = await findBlockingRun(actions, name, 'timer');
   const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
   if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
-  if (blockingRun?.exit === Exit.busy) return `${start}; its plan will be sent once the current run has ended`;
+  // A daily run starts just when the notice of the next one falls due, and it has no journal during its first checks.
+  const postponed = `${start}; its plan will be sent once the current run has ended`;
+  if (blockingRun?.exit === Exit.busy || (await actions.isServiceActive())) return postponed;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator or has another schedule.
   const unfinished = blockingRun?.state;
   const isNew = unfinished === undefined || pausedRunNeedsOperator(unfinished) || getScheduleName(unfinished) !== name;
@@ -88,6 +90,8 @@ async function announceNextRun(
     aheadMs: Math.max(0, remainingMs),
     ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
+  // The lock and the changes of a run that has begun meanwhile would look like blockers.
+  if (await actions.isServiceActive()) return postponed;
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
     return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;

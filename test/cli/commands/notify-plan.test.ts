@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
+import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
@@ -14,11 +15,12 @@ interface Told {
   readonly look: () => Promise<{ readonly said: string; readonly messages: readonly NotificationMessage[] }>;
 }
 
-async function cluster(config = '', startsInHours = 24): Promise<Told> {
+async function cluster(config = '', startsInHours = 24, hooks: ShellHooks[] = []): Promise<Told> {
   const received: NotificationMessage[] = [];
   const service = await SimulatedProgram.make({
     world: presetWorlds['three-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
+    hooks,
     config: `receivers: { us: { kind: mail, to: [root] } }\n${config}`,
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
   });
@@ -168,3 +170,25 @@ test('announces a new kernel series although the timer has nothing to do, and of
   assert.match((await service.calls(['approve', '--yes'])).err, /Nothing was approved/);
   assert.match((await service.calls(['plan'])).out, /pve1 changes from kernel series 6\.14 to 7\.0/);
 });
+
+for (const [when, isActiveAtFirst, plans] of [
+  ['has started, but has no journal yet', true, false],
+  ['starts while the plan is being made', false, true],
+] as const)
+  test(`postpones the notice if the service ${when}`, async () => {
+    let hasPlanned = false;
+    let hasEnded = false;
+    const systemd: ShellHooks = {
+      before: ({ commands }) => {
+        hasPlanned ||= commands.some(({ argv }) => argv.includes('apt-get'));
+        if (commands[0]?.argv[2] !== 'proxroll.service' || hasEnded || !(isActiveAtFirst || hasPlanned)) return undefined;
+        return { do: 'answer', answers: [{ exitCode: 0, stdout: 'ActiveState=active\n', stderr: '' }] };
+      },
+    };
+    const { look } = await cluster('', 24, [systemd]);
+    const { said, messages } = await look();
+    assert.match(said, /its plan will be sent once the current run has ended/);
+    assert.deepEqual([messages, hasPlanned], [[], plans]);
+    hasEnded = true;
+    assert.match(text((await look()).messages), /^planned for Mon 04:00: 3 nodes/);
+  });
