@@ -2,7 +2,7 @@
  * Finds out from a log why apt or dpkg failed. The last lines of the log are rarely enough, because they usually only say that a package
  * script failed.
  */
-import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines } from '../core/error-lines.ts';
+import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines, isInformativeLogLine } from '../core/error-lines.ts';
 
 /**
  * Matches dpkg's error for one package. The pattern is not anchored, because a prompt about a configuration file may precede the error on
@@ -75,7 +75,11 @@ function findScriptCauses(output: readonly string[]): readonly string[] {
   const image = output.flatMap((line) => /^update-initramfs: Generating (\S+)/.exec(line)?.[1] ?? []).at(-1);
   if (image !== undefined && causes.length === 1)
     return causes.map((cause) => (cause.includes('/') ? cause : `${cause}, writing ${image}`));
-  return causes.length > 0 ? causes : getLastInformativeLines(output, 1);
+  if (causes.length > 0) return causes;
+  // invoke-rc.d prints the status of a failed service. Without log lines, that ends with an indented field such as `CPU: 99ms`.
+  const failedJob = output.flatMap((line) => /^Job for (\S+ failed[^.]*)/.exec(line)?.[1] ?? []).at(-1);
+  const endsWithField = output.filter(isInformativeLogLine).at(-1)?.startsWith(' ') === true;
+  return failedJob !== undefined && endsWithField ? [failedJob] : getLastInformativeLines(output, 1);
 }
 
 /** Finds failed DKMS builds. The module's name is taken from the path of its build log, because DKMS does not print the name elsewhere. */

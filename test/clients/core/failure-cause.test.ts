@@ -24,6 +24,21 @@ const boundBySha1 =
 
 const packages: readonly [obligation: string, log: string, cause: string][] = [
   [
+    'names the failed service if its status has no log lines',
+    `Setting up php8.4-fpm (8.4.27-1~deb13u1) ...
+php_invoke tokenizer: already enabled for PHP 8.4 fpm sapi
+Job for php8.4-fpm.service failed because the control process exited with error code.
+See "systemctl status php8.4-fpm.service" and "journalctl -xeu php8.4-fpm.service" for details.
+invoke-rc.d: initscript php8.4-fpm, action "restart" failed.
+* php8.4-fpm.service - The PHP 8.4 FastCGI Process Manager
+     Active: activating (auto-restart) (Result: exit-code) since Fri 2027-01-01 13:06:44 UTC; 90ms ago
+       Docs: man:php-fpm8.4(8)
+   Main PID: 3562 (code=exited, status=78)
+        CPU: 99ms
+${failing('php8.4-fpm')}`,
+    'php8.4-fpm: php8.4-fpm.service failed because the control process exited with error code',
+  ],
+  [
     'why apt 3 refuses a signature must be told to its end',
     `Hit:1 http://deb.debian.org/debian trixie InRelease
 Err:3 https://packages.example.com/debian stable InRelease
