@@ -9,7 +9,6 @@ export const nodeChecksGroup: AreaGroup = {
   requiredPercent: 90,
   sources: ['src/stages/pve/checks/nodes/', 'src/stages/pve/checks/rollback-checks.ts', 'src/stages/pve/checks/node-limits.ts'],
   extraTests: {
-    'stages/pve/checks/node-limits': ['test/whole-runs/skipped-work.test.ts'],
     'stages/pve/checks/nodes/boot': [tables],
     'stages/pve/checks/nodes/disk-space': [tables, 'test/stages/pve/clients/boot/partition-space.test.ts'],
     'stages/pve/checks/nodes/dpkg': [tables, aptSituations],

@@ -13,7 +13,6 @@ export const recordsGroup: AreaGroup = {
     'src/inventory/problems/inspect-damage.ts',
   ],
   extraTests: {
-    'model/records/ignored-shutdown': ['test/whole-runs/lasting-obstacles.test.ts'],
     'inventory/problems/inspect-damage': ['test/inventory/problems/review-problems.test.ts'],
     'engine/records/match-cluster': ['test/inventory/problems/review-problems.test.ts'],
   },

@@ -21,7 +21,6 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/os-patching/copies/copy-tracker.ts',
   ],
   extraTests: {
-    'stages/os-patching/rollback/rollback-readiness': ['test/cli/zfs-guests.test.ts'],
     'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
   },
 };

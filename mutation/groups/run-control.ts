@@ -15,8 +15,7 @@ export const runControlGroup: AreaGroup = {
     'src/engine/lifecycle/abandon-run.ts',
   ],
   extraTests: {
-    'engine/schedules/update-queue': ['test/engine/schedules/take-turns.test.ts', 'test/cli/due-work.test.ts'],
-    'engine/schedules/retries': ['test/engine/schedules/take-turns.test.ts', 'test/cli/due-work.test.ts'],
-    'engine/schedules/take-turns': ['test/cli/due-work.test.ts'],
+    'engine/schedules/retries': ['test/engine/schedules/paused-approval.test.ts', 'test/engine/schedules/update-queue.test.ts'],
+    'engine/schedules/update-queue': ['test/engine/schedules/take-turns.test.ts'],
   },
 };

@@ -163,3 +163,13 @@ test('measures the time of a step only while it runs', async () => {
     [0, 60],
   );
 });
+
+test('knows the HA errors with which the run was admitted', async () => {
+  const harness = await EngineHarness.create();
+  assert.equal(harness.context.getClusterState().earlierHaErrors, undefined);
+  const general = { check: 'ha', severity: 'warning', subject: 'cluster', headline: '', evidence: '', advice: '' } as const;
+  const ofGuest = { ...general, guests: ['vm 101'] };
+  const findings = [general, { ...ofGuest, check: 'memory' }, { ...ofGuest, severity: 'info' }, { ...ofGuest, subject: 'vm:101' }] as const;
+  await harness.record({ type: 'plan.made', plan: buildTestPlan(), findings });
+  assert.deepEqual((await harness.drive(harness.context.refreshClusterState())).earlierHaErrors, ['vm:101']);
+});

@@ -235,3 +235,19 @@ for (const [title, request, expected] of [
 ] as const)
   test(`${expected === quiet ? 'removes' : 'keeps'} a possible restart for ${title}`, () =>
     assert.deepEqual(limitAdmittedPlan(mayRestart, request), expected));
+
+test('stops waiting for a task in the last quarter of the window', () => {
+  const decideAfter = (minutes: number, findings: readonly Finding[]) =>
+    decide({ findings, wait: { elapsedMs: minutes * minuteMs, sinceTransientMs: 0, window: { kind: 'open', leftMinutes: 15 } } }).kind;
+  assert.deepEqual(
+    [decideAfter(44, [backup]), decideAfter(45, [aptBusyBlocker, backup]), decideAfter(45, [aptBusyBlocker])],
+    ['wait', 'blocked', 'wait'],
+  );
+});
+
+test('names the schedule that lacks an approval', () => {
+  assert.match(
+    JSON.stringify(decide({ config: approvedPlans, plan: { ...plan, schedule: { name: 'monthly' } } })),
+    /approved for schedule monthly/,
+  );
+});

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listUnapprovedWork } from '../../src/gates/approval-coverage.ts';
+import {
+  findUnapprovedNodeLimit,
+  hasWorkDespiteLimit,
+  isRestartApproved,
+  listUnapprovedWork,
+  skipUnapprovedMachines,
+} from '../../src/gates/approval-coverage.ts';
 import type { MachinePlan, NodePlan, Plan } from '../../src/model/plan/plan.ts';
 import type { PlannedBackup } from '../../src/model/plan/step.ts';
 import {
@@ -98,3 +104,75 @@ for (const [change, approved, plan, work] of cases)
   test(`an approval ${work.length === 0 ? 'covers' : 'does not cover'} ${change}`, () => {
     assert.deepEqual(listUnapprovedWork(approved, plan, { on_repository_change: 'pause' }), work);
   });
+
+const pausing = { on_repository_change: 'pause' } as const;
+const remedy = 'review and approve a new plan: proxroll plan';
+
+test('further packages are covered if the configuration says so, but a further reboot is not', () => {
+  assert.deepEqual(listUnapprovedWork(node(noPackages, 'upgrade'), node({}, 'upgrade', 'reboot'), { on_repository_change: 'continue' }), [
+    'pve2: is rebooted',
+  ]);
+});
+
+test('a restart is approved if the plan announces it for that machine, or if no approval is needed', () => {
+  const plans = [undefined, afterWeb(guest(mayRestart, 'upgrade')), guest({ node: 'nas' }, 'restart'), buildTestPlan()];
+  assert.deepEqual(
+    plans.map((plan) => isRestartApproved('ct 201 (dns)', plan)),
+    [true, true, false, false],
+  );
+});
+
+test('skips a machine whose approved turn has grown, and keeps the others', () => {
+  const { machines, skippedMachines } = skipUnapprovedMachines(
+    afterWeb(guest({}, 'upgrade')),
+    afterWeb(guest({}, 'upgrade', 'agent', 'restart')),
+    pausing,
+  );
+  const why = 'its plan has changed since the approval: is rebooted; has further steps: agent';
+  assert.deepEqual([machines, skippedMachines], [[webWithAgent], [{ subject: 'ct 201 (dns)', why, remedy, lacksApproval: true }]]);
+});
+
+test('a further machine waits for the next approval', () => {
+  const skip = { subject: 'vm 202 (web)', why: 'the approved plan does not patch it', isExpected: true, remedy, lacksApproval: true };
+  for (const approved of [buildTestPlan(), guest({}, 'upgrade')]) {
+    assert.deepEqual(skipUnapprovedMachines(approved, afterWeb(approved), pausing).skippedMachines, [skip]);
+    assert.equal(skipUnapprovedMachines(approved, approved, pausing), approved);
+  }
+});
+
+const skipped = { subject: 'pve2', why: '' };
+for (const [what, more, remaining] of [
+  ['no other work', { skippedMachines: [skipped] }, 2],
+  ['blocked work', { skipsBlockedWork: true }, 0],
+  ['a reserved node', { skippedMachines: [skipped, { ...skipped, isReserved: true }] }, 0],
+  ['approved work for a retry', { skippedMachines: [{ ...skipped, hasApprovedWork: true }] }, 0],
+] as const)
+  test(`a plan with unapproved machines and ${what} ${remaining === 0 ? 'skips them' : 'stays as it is, to be refused'}`, () => {
+    const plan = { ...afterWeb(guest({}, 'upgrade')), nodePlans: [], ...more };
+    assert.equal(skipUnapprovedMachines(buildTestPlan(), plan, pausing).machines?.length, remaining);
+  });
+
+test('a node that would interrupt a further guest loses its reboot, and then its turn', () => {
+  const approvedPlan = buildTestPlan({ nodePlans: [buildTestNodePlan({ node: 'pve1' }), buildTestNodePlan()] });
+  const headline = 'the approved plan does not cover this interruption of vm 101 (db)';
+  const reboot = { nodes: ['pve2'], skips: 'reboot', headline, evidence: '', advice: remedy } as const;
+  const turn = { ...reboot, skips: 'node' } as const;
+  assert.deepEqual(
+    [[], [reboot], [turn]].map((nodeLimits) => findUnapprovedNodeLimit(stoppingDb, { approvedPlan, nodeLimits })),
+    [reboot, turn, undefined],
+  );
+});
+
+test('limits no node without an approval, for an announced interruption, or if the node itself is unapproved', () => {
+  assert.equal(findUnapprovedNodeLimit(stoppingDb, {}), undefined);
+  for (const approvedPlan of [stoppingDb, node({ node: 'pve1' })])
+    assert.equal(findUnapprovedNodeLimit(stoppingDb, { approvedPlan }), undefined);
+});
+
+test('a limit must leave work, now or for a retry', () => {
+  const [full, empty] = [buildTestPlan(), buildTestPlan({ nodePlans: [] })];
+  assert.deepEqual(
+    [hasWorkDespiteLimit(full, full), hasWorkDespiteLimit({ ...full, skipsBlockedWork: true }, empty), hasWorkDespiteLimit(full, empty)],
+    [true, true, false],
+  );
+});

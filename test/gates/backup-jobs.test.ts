@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findBackupConflict, getRemainingWaitMs, trackBackupJob } from '../../src/gates/backup-jobs.ts';
-import type { BackupActivity, TrackedBackupJob } from '../../src/gates/backup-jobs.ts';
+import {
+  findBackupConflict,
+  getMachineTurnScope,
+  getNodeTurnScope,
+  getRemainingWaitMs,
+  trackBackupJob,
+} from '../../src/gates/backup-jobs.ts';
+import type { BackupActivity, TrackedBackupJob, TurnScope } from '../../src/gates/backup-jobs.ts';
+import type { NodePlan } from '../../src/model/plan/plan.ts';
+import type { MachineStep } from '../../src/model/plan/step.ts';
+import { clusterState, storage } from '../builders/cluster.ts';
+import { buildMachineStep, buildTestMachinePlan, buildTestNodePlan } from '../builders/plans.ts';
 
 const job = { id: 'nightly', schedule: '03:00', storage: 'pbs', vmids: [101], nextRunAtMs: 9_000_000 };
 const scope = { guests: [{ vmid: 101, node: 'pve1' }], storages: ['nas'] };
@@ -40,4 +50,46 @@ test('remembers the start that has passed', () => {
 
 test('limits all waits of a run together', () => {
   assert.deepEqual([getRemainingWaitMs(20, 120, 900), getRemainingWaitMs(20, 120, 60), getRemainingWaitMs(40, 120, 30)], [100, 20, 0]);
+});
+
+test('names the earliest start, and the node of a task that any job may own', () => {
+  const jobs = [
+    { ...job, nextRunAtMs: 1_200_000 },
+    { ...job, nextRunAtMs: 1_100_000, storage: 'nas' },
+    { ...job, nextRunAtMs: 1_300_000 },
+  ];
+  const late = { ...job, lastRunAtMs: 990_000 };
+  const find = (more: Partial<BackupActivity>) =>
+    findBackupConflict(scope, 600_000, { nowMs: 1_000_000, jobs, runningTasks: [], busyAtMs: 0, ...more });
+  assert.deepEqual(find({}), { kind: 'due', job: jobs[1], inMs: 100_000 });
+  assert.deepEqual(find({ jobs: [late] }), { kind: 'due', job: late, inMs: -10_000 });
+  assert.deepEqual(find({ runningTasks: [{ ...task, node: 'pve2' }] }), { kind: 'running', node: 'pve2' });
+  assert.deepEqual(trackBackupJob(job, job, 0), job);
+});
+
+const cluster = {
+  ...clusterState({ storages: [storage('pve1', 'nas'), storage('pve1', 'pbs')] }),
+  storageServers: { nas: 'nas.example.org', pbs: 'pbs.example.org' },
+  serverLocations: [
+    { server: 'nas.example.org', addresses: [], node: 'pve2' },
+    { server: 'pbs.example.org', addresses: [], vmid: 103 },
+  ],
+};
+
+function listScope({ guests, storages }: TurnScope): readonly string[] {
+  return [...guests.map(({ vmid, node }) => `${vmid} on ${node}`), ...storages];
+}
+
+test("a node's drain or reboot takes away its storages, and its guests wherever they go", () => {
+  const list = (plan: Partial<NodePlan>) => listScope(getNodeTurnScope(buildTestNodePlan(plan), cluster));
+  const out = [{ vmid: 103, from: 'pve3', to: 'pve1' } as NonNullable<NodePlan['out']>[number]];
+  assert.deepEqual([list({}), list({ rebootReasons: ['kernel'] })], [[], ['102 on pve2', 'nas']]);
+  assert.deepEqual(list({ node: 'pve1', drained: true, out }), ['101 on pve1', '103 on pve3', '103 on pve1']);
+});
+
+test("a guest's upgrade takes away its storages, unless a step of its own waits for their clients", () => {
+  const list = (...steps: readonly MachineStep[]) => listScope(getMachineTurnScope(buildTestMachinePlan({ steps }), cluster));
+  const upgrade = { kind: 'machines:upgrade', guest: { vmid: 103 } } as MachineStep;
+  assert.deepEqual([list(), list(buildMachineStep('machines:upgrade'))], [[], []]);
+  assert.deepEqual([list(upgrade), list(upgrade, buildMachineStep('machines:quiet'))], [['103 on pve3', 'pbs'], ['103 on pve3']]);
 });

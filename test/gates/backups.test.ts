@@ -147,3 +147,12 @@ test('advises one command for each node, and only to wait if a backup is running
     'make sure that no backup is running, then on pve1: qm unlock 101; on pve1: vzdump 101 --storage nfs',
   );
 });
+
+test('distinguishes a running backup from the lock that an interrupted one has left', () => {
+  const judge = (...types: readonly string[]) => {
+    const tasks = knownValue(types.map((type) => ({ upid: '', node: 'pve1', type, id: '', user: '', startedAtS: 0 })));
+    return createBackupChecker({ takenAtMs, nodes: [], tasks }, { backups: { newest: '2d' } })(guest(101, { lock: 'backup' }));
+  };
+  assert.deepEqual(judge('qmstart', 'vzdump'), { kind: 'running', why: 'one is being made' });
+  assert.deepEqual(judge(), { kind: 'running', why: 'it is locked for one, but no backup task is running' });
+});

@@ -5,6 +5,7 @@ import {
   isNameServer,
   listNameServersAtRiskInHaMaintenance,
   mayBeNameServer,
+  mayHaveBrokenNameServer,
   type OtherNameServer,
 } from '../../src/gates/name-servers.ts';
 import type { ClusterState, HaRule } from '../../src/model/cluster/cluster-state.ts';
@@ -13,6 +14,7 @@ import type { GuestFacts } from '../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { clusterState, config, guest, ha, service, volume } from '../builders/cluster.ts';
 import { listTargetsBeforeHaMaintenance } from '../../src/model/guests/ha-rules.ts';
+import type { MachineRecord } from '../../src/model/records/machine-record.ts';
 
 type Server = Omit<OtherNameServer, 'address'>;
 
@@ -189,4 +191,36 @@ const targetCases: readonly (readonly [title: string, ha: ClusterState['ha'], ex
 for (const [title, state, expected] of targetCases)
   test(`before HA maintenance, a name server can move to ${expected.join(' or ') || 'no node'} if ${title}`, () => {
     assert.deepEqual(listTargetsBeforeHaMaintenance(haContainer(153), clusterState({ ha: state })), expected);
+  });
+
+const unverified = [{ cause: '', advice: [], sinceMs: 0, run: 'r', copies: [], title: 'nas', verdict: 'unknown' }] as const;
+const patchDates = { stage: 'machines', failed: false };
+const damaged: MachineRecord = { title: 'nas', patchDates, unverified };
+const harmless: readonly MachineRecord[] = [
+  { ...damaged, isGone: true },
+  { title: 'pve2', unverified },
+  { title: 'pbs', patchDates },
+];
+for (const [what, server, records, touched, expected] of [
+  ['its guest was stopped', { vmid: 153 }, [], [153], true],
+  ['its guest is damaged', { vmid: 153 }, [{ ...damaged, guest: { kind: 'lxc', vmid: 153 } }], [], true],
+  ['only other machines were touched', { vmid: 153 }, [damaged], [101], false],
+  ['its machine is unknown, and one is damaged', {}, [damaged], [], true],
+  ['its machine is unknown, and none is damaged', {}, harmless, [], false],
+  ['its machine is unknown, and a guest was stopped', {}, [], [101], true],
+  ['one of its possible guests was stopped', { stoppedVmids: [153] }, [], [101, 153], true],
+  ['none of its possible guests was stopped', { stoppedVmids: [153] }, [], [101], false],
+  ['the name servers are unknown', undefined, [], [101], true],
+] as const)
+  test(`proxroll ${expected ? 'may have' : 'has not'} silenced a name server if ${what}`, () => {
+    const cluster =
+      server === undefined
+        ? {}
+        : {
+            nameServers: knownValue([
+              { address: '192.0.2.54', vmid: 154 },
+              { address: '192.0.2.53', ...server },
+            ]),
+          };
+    assert.equal(mayHaveBrokenNameServer('192.0.2.53', cluster, records, touched), expected);
   });

@@ -410,3 +410,14 @@ test("does not take other names for a guest's bridge or VLAN port", () =>
 
 test('after manual maintenance, a failed unit is dated from the drain', () =>
   assert.deepEqual(listHeadlines('undrain', failed('new.service')), ['new.service on pve3 has failed since the drain']));
+
+test('a service that has begun to crash is damage, and in later runs a warning', () => {
+  const units = Object.entries({ 'new.service': 59_999, 'settled.service': 60_000, 'known.service': 0, 'old.service': 0 });
+  const host = { restartingUnits: knownValue(units.map(([name, upMs]) => ({ name, upMs }))) };
+  const before = { restartingUnits: ['known.service'] };
+  const find = (moment: NodeHealthMoment, list: 'problems' | 'warnings') =>
+    judge(moment, { host, baseline: before })[list].map(({ area, headline, key }) => ({ area, headline, key }));
+  const expected = [{ area: 'unit', headline: 'new.service on pve3 keeps crashing', key: { kind: 'unit', names: ['new.service'] } }];
+  assert.deepEqual([find('rejoin', 'problems'), find('later-run', 'warnings')], [expected, expected]);
+  assert.deepEqual([listHeadlines('rejoin', { host }), listHeadlines('rejoin', { baseline: before })], [[], []]);
+});

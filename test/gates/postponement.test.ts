@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mayPostponeRun, type InterruptedRun } from '../../src/gates/postponement.ts';
+import { mayPostponeRun, needsUndo, type InterruptedRun } from '../../src/gates/postponement.ts';
 import type { PauseCode } from '../../src/model/run/pause.ts';
+import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
 
 const run: InterruptedRun = {
   isUnattended: true,
@@ -33,6 +34,7 @@ const cases: readonly (readonly [string, PauseCode, Partial<InterruptedRun>, boo
     { temporaryChanges: [{ kind: 'guest-stopped', ...guest, home: 'pve3' }] },
     false,
   ],
+  ['a hold after the first node', 'cluster.held', { awaitsReview: true, changedNodes: ['pve2'] }, true],
   ['a failed before hook', 'hook.failed', {}, true],
   ['a failed after hook', 'hook.failed', { wasLastHookAfter: true }, false],
   ['an obstacle that follows an after hook', 'check.blocked', { wasLastHookAfter: true }, true],
@@ -42,5 +44,11 @@ const cases: readonly (readonly [string, PauseCode, Partial<InterruptedRun>, boo
 
 for (const [cause, code, facts, ends] of cases)
   test(`a run ${ends ? 'ends' : 'pauses'} at ${cause}`, () => {
-    assert.equal(mayPostponeRun(code, { headline: '', evidence: '', advice: '', suspects: ['pve3'] }, { ...run, ...facts }), ends);
+    assert.equal(mayPostponeRun(code, { headline: '', evidence: '', advice: '', suspects: ['pve3', 'pve4'] }, { ...run, ...facts }), ends);
   });
+
+test('a run may end with an open hook, a silence or an ignored shutdown, but not with a stopped guest', () => {
+  const stopped = { kind: 'guest-stopped', ...guest, home: 'pve3' };
+  const changes = [{ kind: 'hook' }, { kind: 'silence' }, { ...stopped, askedAtMs: 1 }, stopped] as TemporaryChange[];
+  assert.deepEqual(changes.map(needsUndo), [false, false, false, true]);
+});

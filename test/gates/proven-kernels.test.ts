@@ -7,6 +7,8 @@ import type { HostFacts } from '../../src/model/cluster/node.ts';
 import type { KernelRecord } from '../../src/model/cluster/update-trials.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { clusterState, config, node } from '../builders/cluster.ts';
+import { isBootClean, omitEverydayFaults } from '../../src/gates/proven-kernels.ts';
+import type { NodeProblem } from '../../src/model/cluster/node-health.ts';
 
 const [old, current] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const baseline = { bootId: 'a', failedUnits: [], activeServices: [], storages: [], degradedPools: [], kernelErrors: [] };
@@ -80,4 +82,37 @@ test('a node that is off reopens no suspicion if it has had the kernel', () => {
   };
   assert.equal(judge([stored, { ...stored, node: 'pve1' }]), '');
   assert.equal(judge([stored]), 'warns: boot');
+  assert.equal(judge([stored, { ...stored, node: 'pve1', kernel: old }]), 'warns: boot');
+  assert.equal(judge([stored, { ...stored, node: 'pve1', stage: 'rebooting' }]), 'warns: boot');
+});
+
+test('a node proves its kernel only by its own health, against a baseline, and while another node waits for it', () => {
+  const listProofs = (cluster: ClusterState) => addKernelEvidence(cluster, config(), false).map(({ provenBootId }) => provenBootId);
+  const { baseline: _baseline, ...withoutBaseline } = stored;
+  assert.deepEqual(listProofs(build({ pve2: degraded() }, [{ ...stored, node: 'pve2' }, stored])), [undefined, 'b']);
+  assert.deepEqual(listProofs(build({}, [withoutBaseline])), [undefined]);
+  const cluster = build({}, [stored]);
+  assert.deepEqual(listProofs({ ...cluster, nodes: cluster.nodes.slice(1) }), [undefined]);
+});
+
+const logged = { area: 'kernel-log' } as NodeProblem;
+const lost = { area: 'pool', headline: '', key: { kind: 'degraded-pool', names: ['tank', 'sdb'] } } as NodeProblem;
+
+test('a warning from the kernel log neither prevents the proof nor ends with it', () => {
+  const verdict = { problems: [], warnings: [logged], accepted: [] };
+  assert.equal(isBootClean(verdict), true);
+  assert.deepEqual(omitEverydayFaults({ ...verdict, warnings: [logged, lost] }, { ...stored, provenBootId: 'b' }, []), verdict);
+});
+
+test('a lost disk is not excused beside a second one, beside a silent node, or on the lead node', () => {
+  const count = (problems: readonly NodeProblem[], record: object = {}, nodes: ClusterState['nodes'] = []): number =>
+    omitEverydayFaults({ problems, warnings: [], accepted: [] }, { ...stored, provenBootId: 'b', ...record }, nodes).problems.length;
+  const silent = node('pve2', { host: { answered: false, code: 'unreachable', why: 'no route' } });
+  assert.deepEqual([count([lost]), count([lost, lost]), count([lost], {}, [silent]), count([lost], { soak: {} })], [0, 2, 1, 1]);
+});
+
+test('a lost disk on a node with the old kernel says nothing about the new one', () => {
+  const cluster = build(lostDisk, [{ ...stored, provenBootId: 'b' }]);
+  const pve1 = node('pve1', { facts: { kernel: kernel(old), ...degraded() } });
+  assert.equal(summarize({ ...cluster, nodes: [pve1, ...cluster.nodes.slice(1)] }), '');
 });

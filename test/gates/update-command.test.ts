@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasSurvivedFailedCommand, judgeUpdateCommand } from '../../src/gates/update-command.ts';
+import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../src/gates/update-command.ts';
 
 const judgeExit = (exitCode: number) => judgeUpdateCommand({ kind: 'exited', exitCode });
 
@@ -77,4 +77,8 @@ test('a machine has survived its command only if that has failed and no damage i
   assert.equal(hasSurvivedFailedCommand({ ...record, unverified: [{ ...fault, verdict: 'unknown' }] }), false);
   for (const other of [undefined, { title: 'pbs' }, { title: 'pbs', unfinished: others }])
     assert.equal(hasSurvivedFailedCommand(other), false);
+});
+
+test('recognises a script that refuses Debian 12', () => {
+  assert.deepEqual([['checking', 'Please upgrade your LXC to Debian Trixie'], ['checking']].map(asksForDebian13), [true, false]);
 });

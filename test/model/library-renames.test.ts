@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { findUnexpectedPackageRemovals, type PackageChange } from '../../src/model/packages/package-set.ts';
+import { describeLibraryRenames, isVersionedLibrary } from '../../src/model/packages/library-renames.ts';
 
 function isAllowed(removed: string, name: string, more: Partial<PackageChange> = {}): boolean {
   const set = { changes: [{ name, to: '2', origin: 'Debian', ...more }], removals: [removed], keptBack: [] };
@@ -26,6 +27,9 @@ for (const [removed, added, expected] of [
   ['libapache2-mod-php8.2', 'libapache2-mod-php8.4', false],
   ['libreoffice7.6', 'libreoffice24.2', false],
   ['libdigest-sha1-perl', 'libdigest-sha3-perl', false],
+  ['python3-libxml2', 'libxml3', false],
+  ['libpam0g', 'libpam1', true],
+  ['libgtk-3-media1', 'libgtk-4-media1', false],
   ['libvirt-daemon', 'libvirt0', false],
 ] as const)
   test(`${added} ${expected ? 'replaces' : 'does not replace'} ${removed}`, () => assert.equal(isAllowed(removed, added), expected));
@@ -38,4 +42,13 @@ test('only a library has a successor, whatever its numbers', () => {
   const holds = (stem: string, abi: number): boolean =>
     isAllowed(`lib${stem}${abi}`, `lib${stem}${abi + 1}`) && !isAllowed(`${stem}${abi}`, `${stem}${abi + 1}`);
   fc.assert(fc.property(fc.stringMatching(/^[a-k]{1,12}$/), fc.nat(), holds), { seed: 1 });
+});
+
+test('recognises a library by the version in its name', () =>
+  assert.deepEqual(['libssl3', 'libvirt-daemon'].map(isVersionedLibrary), [true, false]));
+
+test('describes only the removals that are renames', () => {
+  assert.deepEqual(describeLibraryRenames({ changes: [{ name: 'libzfs7linux' }], removals: ['nano', 'libzfs6linux'] }), [
+    'replaces libzfs6linux with libzfs7linux',
+  ]);
 });

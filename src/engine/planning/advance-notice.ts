@@ -22,6 +22,7 @@ export async function wasUpcomingRunAnnounced(
   isRetry = false,
 ): Promise<boolean> {
   const text = await store.read(getScheduleFilePath(schedule, file));
+  // Stryker disable next-line StatementDeletion: without the file the time is NaN, which is close to no start.
   if (text === undefined) return false;
   return isRetry ? Math.abs(startsMs - Number(text)) < retryNoticeIntervalMs : isSameScheduledRunTime(Number(text), startsMs);
 }

@@ -8,8 +8,8 @@ import type { StateStore } from '../../ports/store.ts';
 /** A `used` approval belongs to an unfinished run of the timer. It becomes valid again if that run leaves its work due. */
 type ApprovalState = 'valid' | 'used';
 
-export function getApprovalPath(schedule: string, state: ApprovalState = 'valid'): string {
-  return getScheduleFilePath(schedule, state === 'valid' ? 'approved.json' : 'used-approval.json');
+export function getApprovalPath(schedule: string, state?: ApprovalState): string {
+  return getScheduleFilePath(schedule, state === 'used' ? 'used-approval.json' : 'approved.json');
 }
 
 const approvalSchema = z.object({

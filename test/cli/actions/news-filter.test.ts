@@ -121,6 +121,7 @@ class Site {
 
 const [routine, info, error] = [['routine info: outcome'], ['info: outcome'], ['error: outcome']];
 const unchanged = { packages: 0, left: ['work remains'] };
+const obstacle = { headline: 'it is stuck', evidence: '', advice: '' };
 const nodeTurn = { node: 'pve2', packages: 0, rebooted: false, left: [], atMs: 0 };
 
 const knownFailureCases: readonly (readonly [string, Partial<RunState>, readonly string[]])[] = [
@@ -331,6 +332,8 @@ const settlingRuns: readonly (readonly [string, 'start' | 'pause', RunState, boo
   ['a drain', 'start', { ...manualRun, manualNode: 'pve2' }, false],
   ['the end of that run', 'pause', { ...manualRun, run: 'paused' }, true],
   ['a run of the timer', 'pause', timerRun, true],
+  ['a run of the timer beside it', 'pause', { ...timerRun, pausedRuns: ['paused'] }, false],
+  ['another resumed run', 'pause', { ...timerRun, resumes: 1 }, false],
   ['another run', 'pause', manualRun, false],
 ];
 for (const [what, source, state, isSettled] of settlingRuns)
@@ -387,4 +390,63 @@ test('repeats nothing that 0.7.0 has reported', async () => {
   assert.deepEqual(await site.announce({ plan: emptyPlan, findings: [buildFinding('kernel-series', 'info')] }), []);
   assert.deepEqual([await site.finish(withWarnings('a')), await site.finish(withWarnings('a'))], [[], []]);
   assert.deepEqual(await site.finish(withWarnings('a', 'b')), ['warning: ct 110 (wiki): b']);
+});
+
+function postpone(site: Site, more: Partial<RunState> = {}, delivery: 'due' | 'if-news' = 'if-news'): Promise<readonly string[]> {
+  const state: RunState = { ...timerRun, postponed: { ...obstacle, code: 'fetch.failed' }, ...more };
+  return site.call((filter) => filter.filterPostponement({ ...message, run: 'tonight' }, state, delivery));
+}
+
+test('repeats a postponement only for another cause, for its effects, or to somebody who waits for it', async () => {
+  const site = new Site();
+  assert.deepEqual([await postpone(site), await postpone(site), await postpone(site, {}, 'due')], [error, [], error]);
+  assert.deepEqual(await postpone(site, withTurn()), error);
+  assert.deepEqual(await postpone(site, withSteps(['roll-back'])), error);
+  assert.deepEqual(await postpone(site, { temporaryChanges: [{ kind: 'noout', node: 'pve2' }] }), error);
+  assert.deepEqual(await postpone(site, { postponed: { ...obstacle, code: 'check.blocked' } }), error);
+});
+
+for (const [kind, machine, run, count] of [
+  ['unpatched', 'pve2', 'tonight', 1],
+  ['unpatched', 'pve2', 'earlier', 2],
+  ['unpatched', 'pve3', 'tonight', 2],
+  ['damage', 'pve2', 'tonight', 2],
+] as const)
+  test(`postponing pve2 sends ${count} messages if ${machine} has the problem ${kind} from ${run}`, async () => {
+    const site = new Site();
+    site.problems = [buildProblem(kind, { machine, run })];
+    assert.equal((await postpone(site, { plan: { ...emptyPlan, nodePlans: [track('pve2')] } })).length, count);
+  });
+
+test('a drain that is given up again is reported only if it has moved a guest', async () => {
+  const site = new Site();
+  const limited = { nodesDone: [nodeTurn], nodeLimits: [{ ...obstacle, nodes: ['pve2'], skips: 'reboot' }], schedule: monthly } as const;
+  const withMoves = (...ends: readonly string[]) => ({ ...limited, guests: ends.map((end) => ({ end }) as RunState['guests'][number]) });
+  await site.finish(limited);
+  assert.deepEqual([await site.finish(withMoves('stayed')), await site.finish(withMoves('stayed', 'arrived'))], [[], info]);
+  const afterStart = (filter: NewsFilter) =>
+    filter.filterStart(message, upgradePlan).then(() => filter.filterResult(message, { ...timerRun, ...limited }, 'if-news'));
+  assert.deepEqual(await site.call(afterStart), routine);
+});
+
+test('a guest that is skipped for an offline node is news only if it is damaged', async () => {
+  const site = new Site();
+  site.problems = [buildProblem('unpatched')];
+  assert.deepEqual(await site.finish(withSkip({ followsOfflineNode: true })), []);
+  site.problems = [buildProblem('unpatched'), buildProblem('damage')];
+  assert.deepEqual(await site.finish(withSkip({ followsOfflineNode: true })), error);
+});
+
+test('the result of a run that has missed a start lists the problems that this leaves', async () => {
+  const site = new Site();
+  site.problems = [buildProblem('unpatched')];
+  assert.deepEqual(await site.finish({ hasMissedStart: true }, 'info'), ['warning: ct 110 (wiki) not patched: the disk is full']);
+  assert.match(JSON.stringify(site.last[0]?.facts), /1 MiB free/);
+});
+
+test('a retry keeps the warnings of the machines that it leaves out', async () => {
+  const site = new Site();
+  await site.finish(withWarnings('a'));
+  await site.finish({ completedMachines: [wiki] });
+  assert.deepEqual(await site.finish(withWarnings('a')), []);
 });

@@ -4,7 +4,7 @@ import { runQuery } from '../../../src/clients/core/query.ts';
 import { proxrollUnitsQuery } from '../../../src/clients/linux/systemd.ts';
 import { backupUnitName } from '../../../src/clients/linux/unit-names.ts';
 import { runBeforeHooks } from '../../../src/engine/hooks/run-hooks.ts';
-import { endRunForRollback, revertAndAbandonRun } from '../../../src/engine/lifecycle/abandon-run.ts';
+import { endPostponedRun, endRunForRollback, revertAndAbandonRun } from '../../../src/engine/lifecycle/abandon-run.ts';
 import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
 import { getHostShell } from '../../../src/engine/run-context.ts';
 import { beginStepDisruptions } from '../../../src/engine/safety/disruptions.ts';
@@ -222,3 +222,24 @@ for (const [times, warned] of [
     await cancel(harness);
     assert.deepEqual([harness.listEvents('warned').map(({ subject }) => subject), harness.faults.untriggered], [warned, []]);
   });
+
+const postponed = { code: 'fetch.failed', headline: 'no download', evidence: '', advice: '' } as const;
+
+test('a postponed run reverts its changes and ends', async () => {
+  const harness = await createInMaintenance('pve3');
+  await harness.drive(endPostponedRun(postponed, harness.context));
+  assert.deepEqual(harness.events.at(-1), { type: 'run.abandoned', outstanding: [], postponed });
+});
+
+test('a postponed run pauses if it cannot revert a change', async () => {
+  const harness = await EngineHarness.create({ nodes: { planRevertSteps: () => [] } });
+  await harness.recordChanges({ kind: 'noout', node: 'pve2' }, { kind: 'proxlb', node: 'pve3' });
+  const { code, reason } = await harness.driveToPause(endPostponedRun(postponed, harness.context));
+  assert.deepEqual([code, reason.evidence], ['undo.failed', 'Ceph noout is set for pve2; ProxLB is stopped on pve3']);
+});
+
+test('a postponed run obeys a request to pause before it ends', async () => {
+  const harness = await EngineHarness.create();
+  await harness.drive(harness.request('pause'));
+  assert.equal((await harness.driveToPause(endPostponedRun(postponed, harness.context))).code, 'asked');
+});

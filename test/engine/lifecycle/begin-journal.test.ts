@@ -42,3 +42,11 @@ test('orders a run after a plan that was saved while the clock was ahead', async
   harness.disk.files.set('plans/9000000000000-abc.json', '{}');
   assert.equal((await harness.drive(beginJournal(harness.runtime, beginning, () => undefined))).state.counter, 9000000000001);
 });
+
+test('names the runs that were unfinished when it began', async () => {
+  const harness = await EngineHarness.create();
+  const second = await harness.drive(beginJournal(harness.runtime, beginning, () => undefined));
+  for (const run of [second, harness.context]) await harness.drive(run.record({ type: 'run.finished', patched: [], left: [] }));
+  const third = await harness.drive(beginJournal(harness.runtime, { ...beginning, run: '20260302-0300-01' }, () => undefined));
+  assert.deepEqual([second.state.pausedRuns, third.state.pausedRuns], [['20260301-0400-0a84'], undefined]);
+});

@@ -30,3 +30,13 @@ const cases: readonly [what: string, firstMs: number, secondMs: number, isSame: 
 ];
 for (const [what, firstMs, secondMs, isSame] of cases)
   test(`counts ${what} as ${isSame ? 'one run' : 'two runs'}`, () => assert.equal(isSameScheduledRunTime(firstMs, secondMs), isSame));
+
+test('a notice stands for the retries of the next six and a half days', async () => {
+  const harness = await EngineHarness.create();
+  const { store } = harness.runtime.ports;
+  const isRetryAnnounced = (startsMs: number): Promise<boolean> => wasUpcomingRunAnnounced(store, startsMs, 'default', true);
+  assert.equal(await isRetryAnnounced(inJanuary(11, 4)), false);
+  await harness.drive(markUpcomingRunAnnounced(store, inJanuary(11, 4)));
+  assert.deepEqual([await isRetryAnnounced(inJanuary(17, 15)), await isRetryAnnounced(inJanuary(17, 16))], [true, false]);
+  assert.equal(await wasUpcomingRunAnnounced(store, inJanuary(12, 4)), false);
+});

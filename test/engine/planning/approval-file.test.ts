@@ -32,3 +32,8 @@ test('lists the approved digests of all schedules that have one', async () => {
   const store = createStore({ 'schedules/nightly/approved.json': '{"digest":"ba9876543210","atMs":2000}' });
   assert.deepEqual(await listApprovedDigests(store), ['ba9876543210']);
 });
+
+test('an approval that a run is using is not valid, but keeps its plan', async () => {
+  const store = createStore({ 'used-approval.json': '{"digest":"ba9876543210","atMs":2000}' });
+  assert.deepEqual([await readApprovalFile(store, 'default'), await listApprovedDigests(store)], [undefined, ['ba9876543210']]);
+});

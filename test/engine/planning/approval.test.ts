@@ -7,6 +7,8 @@ import {
   readApprovedPlan,
   readApprovedTargets,
   saveApproval,
+  saveUsedApproval,
+  settleUsedApproval,
   withdrawApprovals,
 } from '../../../src/engine/planning/approval.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
@@ -132,3 +134,25 @@ test('withdraws the approval of one schedule or of all, and names those that had
   assert.deepEqual(await harness.drive(withdrawApprovals(store)), ['default', 'nightly']);
   assert.equal(await readApproval(store, 'nightly'), undefined);
 });
+
+const newer = { ...approval, atMs: 2000 };
+for (const [what, meanwhile, action, expected] of [
+  ['is restored', 'nothing', 'restore', approval],
+  ['is copied', 'nothing', 'copy', approval],
+  ['is deleted', 'nothing', 'delete', undefined],
+  ['does not replace a newer one', 'approve', 'restore', newer],
+  ['stays withdrawn', 'withdraw', 'restore', undefined],
+] as const)
+  test(`a used approval ${what}`, async () => {
+    const harness = await EngineHarness.create();
+    const { store } = harness.runtime.ports;
+    await harness.drive(saveUsedApproval(store, approval, 'default'));
+    if (meanwhile === 'approve') await harness.drive(saveApproval(store, newer));
+    if (meanwhile === 'withdraw') await harness.drive(withdrawApprovals(store));
+    await harness.drive(settleUsedApproval(store, 'default', action));
+    assert.deepEqual(await readApproval(store), expected);
+    assert.deepEqual(
+      [harness.disk.files.has('approved.json'), harness.disk.files.has('used-approval.json')],
+      [expected !== undefined, action === 'copy'],
+    );
+  });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { saveApproval } from '../../../src/engine/planning/approval.ts';
 import {
+  limitPlanToApproval,
   recordUpdatesLeftByApproval,
   warnOfUnavailableSecurityUpdates,
   withApprovedVersions,
@@ -119,5 +120,25 @@ test('warns once of each machine whose approved security update is no longer ava
       'pve2: an approved security update can no longer be installed: openssl 3.5.2-1',
       'nas: an approved security update can no longer be installed: openssl 3.5.2-1',
     ],
+  );
+});
+
+test('marks only the approved turns that an obstacle prevents', async () => {
+  const { runtime } = await createApproved(
+    buildTestPlan({ machines: ['stuck', 'current', 'off'].map((node) => buildTestMachinePlan({ node })) }),
+  );
+  const skips = [
+    { subject: 'stuck' },
+    { subject: 'current', upToDate: true },
+    { subject: 'off', isExpected: true },
+    { subject: 'new' },
+  ] as const;
+  const plan = buildTestPlan({ skippedMachines: skips.map((skip) => ({ ...skip, why: '' })) });
+  assert.equal(limitPlanToApproval(plan, runtime), plan);
+  assert.deepEqual(limitPlanToApproval(plan, { ...runtime, config: { ...runtime.config, approvedPlan: buildTestPlan() } }), plan);
+  const { skippedMachines } = limitPlanToApproval(plan, await withApprovedVersions(runtime, timer));
+  assert.deepEqual(
+    skippedMachines.map(({ hasApprovedWork }) => hasApprovedWork),
+    [true, undefined, undefined, undefined],
   );
 });

@@ -213,3 +213,14 @@ test('the timer keeps the approval when it resumes a run that an operator has pl
   await harness.drive(deleteUsedApproval(harness.runtime, harness.context.state(), timer));
   assert.equal(await isApproved(harness), true);
 });
+
+for (const [who, began, isKept] of [
+  ['the timer', { trigger: 'timer' }, true],
+  ['an operator', {}, false],
+] as const)
+  test(`a run that ${who} has started ${isKept ? 'keeps' : 'does not keep'} its used approval for a retry`, async () => {
+    const harness = await createRun({ ...byTimer, began });
+    await approveCurrentPlan(harness);
+    await harness.drive(admit(harness, timer));
+    assert.equal(harness.disk.files.has('used-approval.json'), isKept);
+  });

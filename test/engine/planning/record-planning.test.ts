@@ -18,3 +18,9 @@ test('adds what each stage has selected and inspected to the result of planning'
   });
   assert.deepEqual(result, { planned, record: { systems: { lamp: system }, selections: { lamps: { patched: ['lamp'], skipped: [] } } } });
 });
+
+test('records what the paused runs reserve', async () => {
+  const { runtime } = await EngineHarness.create();
+  const { record } = await recordPlanning({ ...runtime, config: { ...runtime.config, reservations: [] } }, () => Promise.resolve({}));
+  assert.deepEqual(record.reservations, []);
+});

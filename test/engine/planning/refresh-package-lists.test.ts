@@ -96,3 +96,11 @@ test("records a machine's broken repository, but not a node's, until a refresh s
   assert.deepEqual(await listProblemsAfter({ kind: 'fails', as: 'unreachable', when: 'before' }), broken);
   assert.deepEqual(await listProblemsAfter(), []);
 });
+
+test("expects only a repository's outage to pass", async () => {
+  const outage = exits(
+    "E: Failed to fetch http://deb.debian.org/debian/dists/trixie/InRelease  Temporary failure resolving 'deb.debian.org'",
+  );
+  const passes = async (does: CallFault['does']) => (await refresh([], { host: 'pve2', command: 'apt-get', does })).findings[0]?.passes;
+  assert.deepEqual([await passes(outage), await passes({ kind: 'fails', as: 'unreachable', when: 'before' })], [true, undefined]);
+});

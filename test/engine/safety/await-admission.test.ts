@@ -4,7 +4,7 @@ import { readControlRequest } from '../../../src/engine/lifecycle/control-reques
 import type { RunOptions } from '../../../src/engine/lifecycle/execute-run.ts';
 import { readLastStartAttempt } from '../../../src/engine/lifecycle/last-start.ts';
 import { saveApproval } from '../../../src/engine/planning/approval.ts';
-import { findPlanByDigest, readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
+import { findPlanByDigest, readNewestFullPlan, savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
 import type { PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
 import { waitUntilRunMayStart, type RunStartDecision } from '../../../src/engine/safety/await-admission.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
@@ -12,6 +12,7 @@ import type { RunTrigger } from '../../../src/gates/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { EngineHarness } from '../harness.ts';
+import { buildNodeStep, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
 const anyPlan = { timer: 'any-plan' };
@@ -196,4 +197,62 @@ test('does not let the timer begin if it is cancelled while it plans', async () 
   const { harness, start } = await createStart(approvedPlans);
   harness.after(100, () => harness.request('cancel'));
   assert.deepEqual(await start(timer), { kind: 'wait-cancelled' });
+});
+
+function withNodeStage(runtime: Runtime, methods: Partial<Runtime['stages']['nodes']>): Runtime {
+  return { ...runtime, stages: { ...runtime.stages, nodes: { ...runtime.stages.nodes, ...methods } } };
+}
+
+function listLimits(decision: RunStartDecision): readonly string[] | string {
+  return decision.kind === 'begin' ? decision.limits.map(({ skips, nodes }) => `${skips} ${nodes.join()}`) : decision.kind;
+}
+
+test('only the timer leaves out the work that stays blocked', async () => {
+  const { harness, start } = await createStart({ ...anyPlan, deadlines: { drain: 1 } });
+  const runtime = withNodeStage(harness.runtime, {
+    check: (_cluster, { nodeLimits }) => (nodeLimits === undefined ? [problem] : []),
+    decideLimits: (_cluster, _config, { refreshed }) => (refreshed === true ? [] : [{ ...problem, nodes: ['pve2'], skips: 'node' }]),
+  });
+  assert.deepEqual(listLimits(await start(timer)), []);
+  assert.deepEqual(listLimits(await start(timer, {}, runtime)), ['node pve2']);
+  assert.equal(listLimits(await start({ kind: 'operator' }, {}, runtime)), 'blocked');
+});
+
+const upgradeOnly = buildTestPlan();
+const rebootSteps = ['upgrade', 'stop-guests', 'reboot'].map((kind) => buildNodeStep(kind, { node: 'pve2' }));
+const stoppingDb = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: rebootSteps })] });
+for (const [what, reduced, finding, expected] of [
+  ['approved work', upgradeOnly, warning('a'), ['reboot pve2']],
+  ['no work', buildTestPlan({ nodePlans: [] }), warning('a'), 'blocked'],
+  ['other unapproved work', buildTestPlan({ nodePlans: [buildTestNodePlan({ node: 'pve3' })] }), warning('a'), 'blocked'],
+  ['approved work, but a check blocks the full plan', upgradeOnly, problem, 'blocked'],
+] as const)
+  test(`the timer ${expected === 'blocked' ? 'is refused' : 'begins'} if skipping an unapproved shutdown leaves ${what}`, async () => {
+    const { harness, store, start, countRefreshes } = await createStart({
+      ...approvedPlans,
+      deadlines: { drain: 1 },
+      guests: { policy: { all: 'shutdown' } },
+    });
+    await harness.drive(saveApproval(store, { digest: await harness.drive(savePlanByDigest(store, upgradeOnly)), atMs: 0 }));
+    const runtime = withNodeStage(
+      { ...harness.runtime, config: { ...harness.runtime.config, approvedPlan: upgradeOnly } },
+      {
+        plan: (_cluster, { nodeLimits }) => (nodeLimits === undefined ? stoppingDb : reduced),
+        check: (_cluster, { nodeLimits }, { refreshed }) => (refreshed === true && nodeLimits === undefined ? [finding] : []),
+        decideLimits: (_cluster, _config, { refreshed }) => (refreshed === true ? [] : assert.fail('the lists are fresh')),
+      },
+    );
+    const decision = await start(timer, {}, runtime);
+    assert.deepEqual(listLimits(decision), expected);
+    if (decision.kind === 'blocked') assert.deepEqual(decision.findings[0], finding);
+    else assert.equal(countRefreshes(), 1);
+  });
+
+test('refreshes the package lists once a minute at first, while they show a problem', async () => {
+  const { harness, start, countRefreshes } = await createStart({ ...approvedPlans, deadlines: { drain: 4 } }, (_atS, { refreshed }) =>
+    refreshed === true ? [backup] : [],
+  );
+  await harness.advance(3_600_000);
+  await start(timer);
+  assert.equal(countRefreshes(), 5);
 });

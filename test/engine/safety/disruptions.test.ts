@@ -285,9 +285,14 @@ test('a drained node ends all silences, and only the hooks of the guests that ru
 
 test('a turn has failed if its machine failed or was given up', async () => {
   const { harness } = await createRun({});
-  await harness.record(done('nas', { failed: true }), done('pve2', { givenUp: true }), done('pve3'));
+  await harness.record(
+    done('nas', { failed: true }),
+    done('pve2', { givenUp: true }),
+    done('pve3'),
+    done('pbs', { isSkippedForFault: true }),
+  );
   assert.deepEqual(
-    ['nas', 'pve2', 'pve3', 'pve1'].map((turn) => getTurnOutcomeForHooks(turn, harness.context)),
-    ['failed', 'failed', 'success', 'success'],
+    ['nas', 'pve2', 'pve3', 'pve1', 'pbs'].map((turn) => getTurnOutcomeForHooks(turn, harness.context)),
+    ['failed', 'failed', 'success', 'success', 'failed'],
   );
 });

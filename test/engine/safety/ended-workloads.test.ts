@@ -1,63 +1,76 @@
-/** What a restart ends or breaks, as the plan, the rehearsal and the result show it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startCrashLoop } from '../../../sim/faults/crashing-service.ts';
-import { SimulatedProgram } from '../../cli/simulated-program.ts';
+import type { RunContext } from '../../../src/engine/run-context.ts';
+import { warnOfEndedWorkloads } from '../../../src/engine/safety/ended-workloads.ts';
+import { serializeWorkload, type Workload } from '../../../src/model/health/workload.ts';
+import { buildReading, buildWorkload } from '../../builders/workloads.ts';
 
-const libc = { name: 'libc6', from: '2.41-11', to: '2.41-12' };
-
-function createServer(restartsFor: readonly ('update' | 'node')[], patch = 'type:ct: true'): Promise<SimulatedProgram> {
-  const inside = {
-    services: ['bot.service', 'wiki.service'],
-    containers: ['db', 'recipes'],
-    startedByHand: ['bot.service', 'recipes'],
-    pending: [restartsFor.includes('update') ? libc : []].flat(),
-  };
-  return SimulatedProgram.make({
-    world: {
-      nodes: { pve1: restartsFor.includes('node') ? { newKernel: '6.17.4-2-pve' } : {} },
-      guests: { 110: { kind: 'lxc', name: 'apps', on: 'pve1', onBoot: true, inside } },
-    },
-    ownNode: 'pve1',
-    config: `guests: { policy: shutdown, patch: { ${patch} } }`,
-  });
+function buildBaseline(...workloads: readonly Partial<Workload>[]): object {
+  return { title: 'apps', system: { workloads: workloads.map((fields) => serializeWorkload(buildWorkload(fields))) } };
 }
 
-async function print(program: SimulatedProgram, command: string): Promise<string> {
-  const { out, err } = await program.calls([command]);
-  return `${out} ${err}`.replaceAll(/\s+/g, ' ');
-}
-
-for (const causes of [['update'], ['node'], ['update', 'node']] as const)
-  test(`names once what a guest loses at the restart for its ${causes.join(' and ')}`, async () => {
-    const program = await createServer(causes);
-    assert.match(
-      await print(program, 'plan'),
-      /may not come back after a restart ct 110 \(apps\): service bot.service, container recipes /,
-    );
-    const ended = /: service bot.service is not running; container recipes is not running[; ]/g;
-    assert.match(await print(program, 'rehearse'), ended);
-    assert.equal(await program.runs(), 0);
-    assert.equal((await print(program, 'status')).match(ended)?.length, 1);
-  });
-
-test('does not look into a guest that is not enrolled, or that does not restart', async () => {
-  for (const program of [await createServer(['node'], ''), await createServer([])])
-    assert.doesNotMatch(await print(program, 'plan'), /bot\.service/);
+const [bot, wiki, db, idle] = [
+  { name: 'bot', startMode: 'manual' },
+  { name: 'wiki' },
+  { name: 'db' },
+  { name: 'idle', state: 'completed' },
+] as const;
+const job = { name: 'job', startMode: 'on-demand', trigger: 'timer' } as const;
+const baseline = buildBaseline(bot, wiki, db, idle, job);
+const reading = buildReading({ ...wiki, state: 'stopped' }, { ...db, state: 'failed' }, { ...idle, state: 'stopped' });
+const onlyBot = 'not everything came back after its restart: service bot is not running';
+const both = `${onlyBot}; service wiki is not running`;
+const later = [
+  { name: 'unifi' },
+  { name: 'machines', getHealthBaseline: () => ({}) },
+  { name: 'guests', getHealthBaseline: () => buildBaseline(wiki) },
+];
+const withTurn = (stage: string): object => ({
+  plan: {
+    machines: [
+      { node: 'switch', stage: 'unifi' },
+      { node: 'apps', stage },
+    ],
+  },
 });
 
-for (const isOld of [false, true])
-  test(`${isOld ? 'tolerates an old' : 'pauses for a new'} crash loop on a patched node`, async () => {
-    const pending = [{ name: 'cron', from: '1', to: '2' }];
-    const program = await SimulatedProgram.make({
-      world: { nodes: { pve1: { pending }, pve2: { pending }, pve3: {} } },
-      ownNode: 'pve1',
-      config: '',
-    });
-    const { world } = program;
-    startCrashLoop(world, world.node('pve2'), { name: 'cron.service', package: isOld ? undefined : 'cron', upMs: 200, times: 10_000 });
-    await program.clock.pass(5000);
-    await program.runs();
-    assert.equal(world.node('pve1').apt.installed.get('cron'), isOld ? '2' : '1');
-    assert.equal((await print(program, 'status')).includes('cron.service on pve2 keeps crashing'), !isOld);
+async function listWarnings(
+  more: object,
+  perRun: RunContext['perRun'] = { lastWorkloadReadings: new Map([['apps', reading]]) },
+): Promise<readonly object[]> {
+  const events: object[] = [];
+  await warnOfEndedWorkloads({
+    perRun,
+    runtime: { stages: { later } },
+    state: () => ({ baselines: [{ guests: [{ title: 'other' }, baseline] }], warnings: [], ...more }),
+    record: ({ advice: _advice, ...event }: { advice: string }) => Promise.resolve(void events.push(event)),
+  } as unknown as RunContext);
+  return events;
+}
+
+const cases: readonly (readonly [string, object, string?])[] = [
+  ['a restart for its node', { plan: {} }, both],
+  ['a live migration', { baselines: [{ guests: [{ ...baseline, isMigratedLive: true }] }] }],
+  ['a baseline without services', { baselines: [{ guests: [{ title: 'apps' }] }] }],
+  ['its own turn, which has reported one service', withTurn('guests'), onlyBot],
+  ['a turn that has read no services', withTurn('machines'), both],
+  ['a turn without a baseline', withTurn('unifi'), both],
+  ['a turn of a stage that is turned off', withTurn('exporters'), both],
+  ['the same warning', { warnings: [{ subject: 'apps', headline: both }] }],
+  [
+    'other warnings',
+    {
+      warnings: [
+        { subject: 'other', headline: both },
+        { subject: 'apps', headline: onlyBot },
+      ],
+    },
+    both,
+  ],
+];
+for (const [what, state, headline] of cases)
+  test(`${headline === undefined ? 'does not warn' : 'warns'} of a guest's stopped services after ${what}`, async () => {
+    assert.deepEqual(await listWarnings(state), headline === undefined ? [] : [{ type: 'warned', subject: 'apps', headline }]);
   });
+
+test('does not warn without a reading', async () => assert.deepEqual(await listWarnings({}, {}), []));

@@ -303,3 +303,26 @@ test('lists the probes that the configuration promises for a guest', async () =>
   assert.deepEqual(list(120, { name: 'shop' }), ['tcp://:80']);
   assert.deepEqual(list(120, { name: 'wiki', config: unknownValue('no quorum') }), []);
 });
+
+const fstab = 'nas:/media /media nfs nofail 0 0\n';
+for (const [what, keys, command, stdout, hosts, servesSmb] of [
+  ['locates the servers of the shares that a guest mounts', enrolled, '/etc/fstab', fstab, ['nas'], undefined],
+  ['reads no shares of a guest that is not enrolled', {}, '/etc/fstab', fstab, [], undefined],
+  ['records that a guest serves SMB', enrolled, 'ss -H', 'LISTEN 0 50 0.0.0.0:445 0.0.0.0:*\n', [], true],
+] as const)
+  test(what, async () => {
+    const harness = await createHarness(shop, keys);
+    harness.faults.arm({ command, does: { kind: 'exits', exitCode: 0, stdout, stderr: '' } });
+    const guest = unwrapQueryResultOrThrow(harness.context.getClusterState().guests).find(({ vmid }) => vmid === 120);
+    assert(guest !== undefined);
+    const baseline = await harness.drive(
+      takeGuestBaseline(guest, harness.context, [], (servers) => {
+        assert.deepEqual(
+          servers.map(({ host }) => host),
+          hosts,
+        );
+        return Promise.resolve([{ vmid: 110 }, { vmid: 120 }]);
+      }),
+    );
+    assert.deepEqual([baseline?.shareServers, baseline?.servesSmb], [[{ vmid: 110 }], servesSmb]);
+  });

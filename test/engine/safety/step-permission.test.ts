@@ -297,3 +297,21 @@ for (const wasBusy of [true, false])
     await harness.drive(executeStep(step, harness.context, async () => void checks++));
     assert.equal(checks, wasBusy ? 1 : 0);
   });
+
+for (const [earlier, isHeld] of [
+  ['refresh', true],
+  ['quiet', false],
+] as const)
+  test(`a hold that begins during a wait ${isHeld ? 'stops' : 'does not stop'} a machine after its ${earlier}`, async () => {
+    const harness = await EngineHarness.create({ began: { trigger: 'timer' } });
+    await harness.finishStep(await harness.planStep({ name: 'upgrade', step: { node: 'other' } }));
+    await harness.finishStep(await harness.planStep({ name: earlier }));
+    const step = await harness.planStep({
+      name: 'restart',
+      dependencies: () => Promise.resolve([]),
+      waitUntilReady: () => Promise.resolve(true),
+    });
+    harness.world.node('pve1').files.set('/etc/proxroll/maintenance', '');
+    const work = harness.drive(executeStep(step, harness.context));
+    await (isHeld ? assert.rejects(work, { code: 'cluster.held' }) : assert.doesNotReject(work));
+  });

@@ -43,6 +43,7 @@ test('records nothing that it could not read, and looks up no name without knowi
     system: { mounts: [] },
     addresses: [],
     ports: [],
+    shareServers: [],
   });
   assert.deepEqual(
     harness.commands.filter((command) => command.includes('getent')),
@@ -90,4 +91,26 @@ test('takes no baseline of a machine in which commands cannot be run', async () 
   const harness = await EngineHarness.create();
   answer(harness, 'boot_id', '', 126);
   await assert.rejects(harness.drive(readSystemBaseline(getShell(harness))), { name: 'UnreadableStateError' });
+});
+
+test('records the servers of all shares, and misses a nofail share only in the final check', async () => {
+  const harness = await EngineHarness.create();
+  const root = '/dev/sda1 / ext4 rw 0 0\n';
+  harness.world.node('pve2').files.set('/etc/fstab', `${root}nas:/media /media nfs nofail 0 0\n`);
+  answer(harness, '/proc/self/mounts', `${root}nas:/media /media nfs rw,addr=192.0.2.50 0 0\n`);
+  const { system, shareServers } = await harness.drive(readSystemBaseline(getShell(harness)));
+  assert.deepEqual([system.nofailShares, shareServers.map(({ host }) => host)], [['/media'], ['192.0.2.50', 'nas']]);
+  for (const isFinal of [false, true]) {
+    answer(harness, '/proc/self/mounts', root);
+    const { regressions } = await harness.drive(
+      compareSystemWithBaseline(getShell(harness), { nofailShares: ['/media'] }, isFinal, harness.context),
+    );
+    assert.match(regressions.join(), isFinal ? /^\/media is no longer mounted/ : /^$/);
+  }
+});
+
+test('expects no mount back if fstab cannot be read', async () => {
+  const harness = await EngineHarness.create();
+  answer(harness, '/etc/fstab', '', 2);
+  assert.deepEqual((await harness.drive(readSystemBaseline(getShell(harness)))).system.mounts, []);
 });

@@ -8,6 +8,7 @@ import {
   getNextWindowOpeningMs,
   listClosedWindowFindings,
   getFollowingWindowMs,
+  getTimeLeftMs,
   withCurrentResumeDate,
 } from '../../../src/engine/safety/time-left.ts';
 import { PauseError } from '../../../src/model/run/pause.ts';
@@ -153,3 +154,13 @@ test('replaces the date in the advice of a run that waits for its window, and le
     assert.equal(withCurrentResumeDate(other, listSchedules()), other);
   }
 });
+
+for (const [window, minutes] of [
+  [undefined, 60],
+  ['sun 03:00-04:30', 30],
+  ['sun 04:45-06:00', 0],
+] as const)
+  test(`a run of an hour has ${minutes} minutes left with ${window ?? 'no window'}`, async () => {
+    const { context } = await EngineHarness.create({ config: { deadlines: { run: 60 }, ...(window && inWindow(window)) } });
+    assert.equal(Math.round(getTimeLeftMs(context) / minuteMs), minutes);
+  });

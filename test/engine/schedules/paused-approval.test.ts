@@ -1,82 +1,87 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { container, installUnattended, newKernel } from './unattended-site.ts';
+import type { Plan } from '../../../src/model/plan/plan.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
+import {
+  approval,
+  byTimer,
+  cancelled,
+  createSite,
+  describeRetry,
+  endTurn,
+  finished,
+  postponed,
+  reason,
+  threeWindows,
+  type StoredRun,
+} from './stored-runs.ts';
 
-const settings = `guests: { patch: { type:ct: true }, policy: { shop: leave } }
-schedules:
-  monthly: { schedule: [first sunday 04:00], windows: [sun 04:00-08:00], timer: approved-plans }`;
-
-/** The approved run will pause at pve2, which holds ct 111. */
-async function approvePlan() {
-  const site = await installUnattended(
-    {
-      nodes: { pve1: { newKernel }, pve2: { newKernel, pending: [{ name: 'qemu-server', to: '9.0.30' }] }, pve3: {} },
-      guests: { 110: container('db', 'pve3'), 111: container('shop', 'pve2') },
-    },
-    'restart_for_fixes: all',
-    settings,
-  );
-  const { world, type, events, program } = site;
-  const { apt } = world.node('pve2');
-  apt.failing.add('qemu-server');
-  site.publishFix();
-  const digest = /--plan (\w{12})/.exec((await type('plan --schedule monthly')).output)?.[1];
-  assert.equal((await type(`approve ${digest}`)).exit, 0);
-  return {
-    ...site,
-    apt,
-    onFailure: (act: () => void) => world.log.listen(({ event }) => void (event.type === 'apt.ended' && event.exitCode !== 0 && act())),
-    listPlans: () =>
-      events.flatMap((event) =>
-        event.type === 'plan.made' ? [...event.plan.nodePlans, ...(event.plan.machines ?? [])].map(({ node }) => node).join(', ') : [],
-      ),
-    listApprovalFiles: () => [...program.disk.files.keys()].flatMap((path) => /[\w-]*approv\w+\.json/.exec(path) ?? []),
-  };
-}
-
-test('an approved guest is patched and restarted once, in the window in which its run pauses at another node', async () => {
-  const { until, type, world, apt, messages, listUnfixed, listPlans, listApprovalFiles } = await approvePlan();
-  await until(10, '05:00');
-  assert.deepEqual([listUnfixed(), world.guest(110).shutdownRequests.length], [[111], 1]);
-  assert.deepEqual(
-    messages.flatMap(({ severity, kind }) => (severity === 'info' ? [] : kind)),
-    ['paused'],
-  );
-  await until(18);
-  assert.deepEqual([listPlans().slice(1), listApprovalFiles()], [['ct 110 (db)'], ['used-approval.json']]);
-  assert.equal((await type('status')).exit, 4);
-  apt.failing.clear();
-  apt.repair();
-  await type('resume --now');
-  await until(19);
-  assert.deepEqual([listUnfixed(), world.guest(110).shutdownRequests.length, listApprovalFiles()], [[], 1, []]);
-  assert.equal((await type('status')).exit, 0);
+const config = `${threeWindows}\ntimer: approved-plans\nguests: { patch: { all: true } }`;
+const machines = ['web', 'db'].map((node) => buildTestMachinePlan({ node }));
+const plan = (more: Partial<Plan> = {}, atMs = 1): RunEvent => ({
+  type: 'plan.made',
+  plan: buildTestPlan({ machines, ...more }),
+  approval: { ...approval, atMs },
 });
+const beginTurn = (node: string): RunEvent => ({ type: 'steps.planned', wave: `turn:${node}`, steps: [] });
+const damage = { type: 'run.paused', code: 'rejoin.deadline', ...reason, unhealthyNodes: ['pve2'] } as const;
+const resumed: RunEvent = { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: 'test', by: 'ada' };
+const run = (...events: readonly RunEvent[]): StoredRun => ['06:10', byTimer, events];
+const paused = run(plan(), endTurn('pve3'), damage);
+const retry = (...events: readonly RunEvent[]): StoredRun => ['08:10', { ...byTimer, pausedRuns: ['20260301-0400-0001'] }, events];
+const reserved = { subject: 'pve2', why: '', isReserved: true } as const;
+const guestsOnly = { nodePlans: [], skippedMachines: [reserved] };
 
-for (const command of ['pause', 'approve --withdraw', 'hold --cluster'])
-  test(`${command} keeps the approved guests from going on beside the paused run`, async () => {
-    const { until, type, listUnfixed, listPauses, events, program } = await approvePlan();
-    await until(10, '04:00');
-    while (!events.some((event) => event.type === 'step.started' && event.step === 'pve/pve2/upgrade')) await program.clock.pass(1000);
-    await type(command);
-    await until(11);
-    assert.deepEqual([listPauses(), listUnfixed()], [['upgrade.failed'], [110, 111]]);
+const cases: readonly (readonly [what: string, runs: readonly StoredRun[], expected: string, triedAt?: string])[] = [
+  ['a damaged node', [['05:00', byTimer, [finished]], paused], '06:10 without pve3'],
+  ['a damaged node and one open turn', [run(plan(), beginTurn('pve2'), beginTurn('web'), damage)], '06:10'],
+  ['a pause after the window', [['09:30', byTimer, [plan(), damage]]], '10:00'],
+  ["a pause after a person's resume", [run(plan(), damage, resumed, damage)], '08:00'],
+  ['a blocked retry', [paused], '08:00 without pve3', '06:20'],
+  ['a pause without a damaged node', [run(plan(), { ...damage, unhealthyNodes: [] })], 'waiting'],
+  ['a requested pause', [run(plan(), { ...damage, code: 'asked' })], 'waiting'],
+  ["a person's run", [['06:10', { schedule: { name: 'default' } }, [plan(), damage]]], 'waiting'],
+  ['a pause before the plan', [run(damage)], 'waiting'],
+  ['a run without an approval', [run({ type: 'plan.made', plan: buildTestPlan({ machines }) }, damage)], 'waiting'],
+  ['a run under another approval', [run(plan({}, 2), damage)], 'waiting'],
+  ['a run of only nodes', [run({ type: 'plan.made', plan: buildTestPlan(), approval }, damage)], 'waiting'],
+  [
+    'a run that has reached every guest',
+    [run(plan(), beginTurn('pve3'), endTurn('pve3'), beginTurn('web'), endTurn('db'), damage)],
+    'waiting',
+  ],
+  [
+    "another schedule's pause",
+    [['05:00', { ...byTimer, schedule: { name: 'other' } }, [plan(), damage]], retry(plan(guestsOnly), cancelled)],
+    'settled',
+  ],
+  ['a finished retry', [paused, retry(plan(guestsOnly), finished)], 'waiting', '08:00'],
+  ['a paused retry', [paused, retry(plan(guestsOnly), damage)], 'waiting', '08:00'],
+  ['a cancelled retry', [paused, retry(cancelled)], 'waiting', '08:00'],
+  ['a refused retry', [paused, retry({ ...cancelled, refused: 'no' })], '10:00 without pve3', '06:20'],
+  ['a postponed retry', [paused, retry(plan(guestsOnly), endTurn('db'), postponed)], '10:00 without db,pve3', '08:00'],
+  [
+    'a retry that skips approved work',
+    [paused, retry(plan({ ...guestsOnly, skippedMachines: [{ subject: 'db', why: '', hasApprovedWork: true }] }), finished)],
+    '10:00 without pve3',
+    '08:00',
+  ],
+  ['a run under a newer approval', [paused, retry(plan({ nodePlans: [] }, 2), finished)], 'settled', '08:00'],
+];
+for (const [what, runs, expected, triedAt] of cases)
+  test(`the retry for the approved guests after ${what} is: ${expected}`, async () => {
+    const site = await createSite(runs, config);
+    assert.equal(await describeRetry(site, triedAt), expected);
+    assert.deepEqual(
+      [site.files.has('approved.json'), site.files.has('used-approval.json')],
+      [/^\d/.test(expected), expected !== 'settled'],
+    );
   });
 
-for (const [command, unfixed, files] of [
-  ['status', [111], ['used-approval.json']],
-  ['cancel', [110, 111], []],
-] as const)
-  test(`a guest that had a full disk beside the paused run is ${command === 'cancel' ? 'left alone after cancel' : 'patched in the next window'}`, async () => {
-    const { until, type, world, onFailure, listUnfixed, listApprovalFiles } = await approvePlan();
-    const { fileSystems } = world.guest(110).inside ?? assert.fail();
-    const setFreeBytes = (freeBytes: number): void => void (fileSystems['/'] = { totalBytes: 1e11, freeBytes });
-    onFailure(() => setFreeBytes(0));
-    await until(10);
-    setFreeBytes(7e10);
-    await type(command);
-    await until(17, '03:59');
-    assert.deepEqual(listUnfixed(), [110, 111]);
-    await until(17);
-    assert.deepEqual([listUnfixed(), listApprovalFiles()], [unfixed, files]);
-  });
+test('nothing is due after a withdrawal, or if the schedule needs no approval', async () => {
+  const site = await createSite([paused], config);
+  site.files.delete('used-approval.json');
+  assert.equal(await describeRetry(site), 'waiting');
+  assert.equal(await describeRetry(await createSite([paused], config.replace('approved-plans', 'any-plan'))), 'waiting');
+});

@@ -9,19 +9,25 @@ import type { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
 import { Journal } from '../../../src/engine/journal/journal.ts';
 import type { Runtime } from '../../../src/engine/runtime.ts';
-import type { RunEventPayload } from '../../../src/model/run/event.ts';
+import type { RunEvent, RunEventPayload } from '../../../src/model/run/event.ts';
 import type { PauseCode } from '../../../src/model/run/pause.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { createTestWorld } from '../../sim/test-world.ts';
+import type { World } from '../../../sim/world/world.ts';
 
 export function at(time: string): number {
   return Date.parse(`2026-03-01T${time}Z`);
+}
+
+export function formatTime(ms = 0): string {
+  return new Date(ms).toISOString().slice(11, 16);
 }
 
 export class ScheduleSite {
   /** It starts at 04:00. */
   readonly clock: VirtualClock;
   readonly files: SimDisk['files'];
+  readonly world: World;
   readonly runtime: Runtime;
   #runCount = 0;
 
@@ -32,6 +38,7 @@ export class ScheduleSite {
     faults.arm({ command: 'show proxroll.timer', times: Infinity, does: { kind: 'exits', exitCode: 0, stdout: timer, stderr: '' } });
     const shell = createSimShell(world, { ownNode: 'pve1', hooks: [faults] });
     const loaded = parseConfigText(`time_zone: UTC\n${configYaml}`, 'config.yaml');
+    this.world = world;
     this.clock = clock;
     this.files = disk.files;
     this.runtime = {
@@ -44,6 +51,26 @@ export class ScheduleSite {
 
   async advanceTo(time: string): Promise<void> {
     await this.clock.pass(at(time) - this.clock.now());
+  }
+
+  /** Journals a run that begins at this time, and returns its id. */
+  async addJournal(time: string, began: Partial<RunEventPayload<'run.began'>>, events: readonly RunEvent[]): Promise<string> {
+    await this.advanceTo(time);
+    const run = await this.addRun('interrupted', began);
+    await this.addEvents(`${time}:01`, run, events);
+    return run;
+  }
+
+  async addEvents(time: string, run: string, events: readonly RunEvent[]): Promise<void> {
+    const { clock } = this;
+    await this.advanceTo(time);
+    const journal = await clock.drive(Journal.open(this.runtime.ports.store, clock, run));
+    for (const event of events) await clock.drive(journal.record(event));
+  }
+
+  damageJournal(run: string): void {
+    const path = `runs/${run}/journal.jsonl`;
+    this.files.set(path, this.files.get(path)?.replace('\n', '\ngarbage\n') ?? '');
   }
 
   /** Journals an unfinished run, and returns its id. */

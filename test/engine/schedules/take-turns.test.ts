@@ -332,3 +332,58 @@ test('a timer that fires too late is reported once, as the missed start of its s
   );
   assert.deepEqual([await service.start('05:50'), service.missed], ['not-due', ['guests: proxroll.timer did not start the service']]);
 });
+
+async function listUnserved(service: Service): Promise<readonly string[] | undefined> {
+  return (await service.readQueue()).unserved?.map(({ name }) => name);
+}
+
+const blocker = { check: 'quorum', severity: 'blocker', subject: 'cluster', headline: '', evidence: '', advice: '' } as const;
+for (const [what, outcome, isRetried] of [
+  ['a blocked start', { kind: 'blocked', findings: [blocker, { ...blocker, check: 'approval', severity: 'warning' }] }, true],
+  ['a start that finds another run', { kind: 'busy' }, true],
+  ['a start without an approval', { kind: 'blocked', findings: [blocker, { ...blocker, check: 'approval' }] }, false],
+  ['a start during a hold', { kind: 'held' }, false],
+  ['a start whose wait is cancelled', { kind: 'wait-cancelled' }, false],
+] as const)
+  test(`${what} is ${isRetried ? 'tried' : 'not tried'} again in the next window`, async () => {
+    const service = new Service(named);
+    await service.start('06:00');
+    await service.clock.drive(
+      endScheduleTurn(service.runtime.ports.store, { begins: 'nodes' }, outcome as Parameters<typeof endScheduleTurn>[2]),
+    );
+    await service.end('06:01');
+    assert.equal(service.files.get('wake-at'), isRetried ? `${at('08:00') / 1000}\n` : undefined);
+  });
+
+test('an installation that has never used the timer gets no queue', async () => {
+  const service = new Service(single);
+  await service.start('05:00', 'operator');
+  await service.clock.drive(endScheduleTurn(service.runtime.ports.store, {}, { kind: 'blocked', findings: [] }));
+  assert.deepEqual(await service.clock.drive(dropWaitingStarts(service.runtime)), []);
+  await service.end('05:01');
+  assert.equal(service.files.has('schedule-queue.json'), false);
+});
+
+test('a cancellation leaves no retry of the start that is being tried', async () => {
+  const service = new Service(named);
+  await service.start('06:00');
+  await service.clock.drive(dropWaitingStarts(service.runtime));
+  assert.deepEqual(await listUnserved(service), []);
+});
+
+test('a start that continues a paused run is unserved until that run ends', async () => {
+  const service = new Service(named);
+  await service.addRun('window.closed', ofNodes);
+  await service.start('06:00');
+  assert.deepEqual(await listUnserved(service), ['nodes']);
+});
+
+test('an edited configuration does not queue a known start twice', async () => {
+  const service = new Service(named, `ActiveState=active\nActiveEnterTimestamp=@${at('03:00') / 1000}\n`).withQueue('04:00');
+  const { config } = new ScheduleSite(`${named}\n  added: { schedule: sun 05:10 }`).runtime;
+  await service.advanceTo('05:30');
+  assert.deepEqual(await service.clock.drive(requestNextScheduleTurn(service.runtime, new AbortController().signal, config)), [
+    'guests',
+    'added',
+  ]);
+});

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ClusterState, HaRule } from '../../../src/model/cluster/cluster-state.ts';
 import { listRefusingHaTargets, listSuitableHaTargets, listUnavoidableHaTargets } from '../../../src/model/guests/ha-version-targets.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
-import { clusterState, emptyPackageSet, guest, ha, node, service } from '../../builders/cluster.ts';
+import { clusterState, emptyPackageSet, guest, ha, node, service, takenAtMs, volume } from '../../builders/cluster.ts';
 
 const [old, current] = ['9.2.11', '9.3.1'];
 const plain = guest(101, { ha: { requested: 'started', crmState: 'started' } });
@@ -67,3 +67,12 @@ for (const [title, cluster, avoided, targets] of [
 ] as const)
   test(`moves a guest to ${targets.join(' or ') || 'no node'} before HA maintenance if ${title}`, () =>
     assert.deepEqual(listSuitableHaTargets(plain, cluster, {}, avoided), targets));
+
+test('moves a guest to its only replica before HA maintenance', () => {
+  const replicated = guest(101, {
+    ha: { requested: 'started', crmState: 'started' },
+    replicas: knownValue([{ target: 'pve3', lastSyncS: knownValue(takenAtMs / 1000) }]),
+    configFacts: { volumes: [volume('scsi0', 'local-lvm')] },
+  });
+  assert.deepEqual(listSuitableHaTargets(replicated, buildCluster([old, old, old]), {}), ['pve3']);
+});

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostShell } from '../../../../src/clients/core/command.ts';
 import { UnreadableStateError } from '../../../../src/engine/steps/transient-errors.ts';
-import type { CommandResult, ShellCommand } from '../../../../src/ports/shell.ts';
 import { compareHealth } from '../../../../src/stages/os-patching/verification/compare-health.ts';
 import { observeBaseline, observeMachine } from '../../../../src/stages/os-patching/verification/observe-machine.ts';
 import { addUdpBaseline, observeUdpPorts } from '../../../../src/stages/os-patching/verification/udp-ports.ts';
@@ -11,9 +10,7 @@ import fc from 'fast-check';
 import { assertProperty } from '../../../support/property.ts';
 import { parsed } from '../../../clients/command-results.ts';
 import { programStartsQuery } from '../../../../src/stages/os-patching/clients/program-starts.ts';
-
-/** Maps a part of a command line to its output, or to its exit code. Any other program is not installed. */
-type Answers = Readonly<Record<string, string | number>>;
+import { createAnsweringHost, type Answers } from '../../../support/answering-host.ts';
 
 function unit(id: string, fields = 'WantedBy=multi-user.target UnitFileState=enabled'): string {
   return `Id=${id} Description=${id} LoadState=loaded ActiveState=active SubState=running ${fields}`.replaceAll(' ', '\n');
@@ -25,7 +22,7 @@ const usualUnits = [
 ];
 
 function connect(answers: Answers): HostShell {
-  const all = Object.entries({
+  return createAnsweringHost('shop', {
     boot_id: `0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f9\n1 (systemd) S${' 7'.repeat(20)}\n`,
     'self/mounts': '/dev/sda1 / ext4 rw 0 0\n',
     'systemctl show': usualUnits.join('\n\n'),
@@ -34,21 +31,6 @@ function connect(answers: Answers): HostShell {
     'date +%s': '1798747200\n',
     ...answers,
   });
-  const answer = ({ argv }: ShellCommand): CommandResult => {
-    const [, found = 127] = all.find(([part]) => argv.join(' ').includes(part)) ?? [];
-    const stderr = found === 127 ? 'No such file or directory' : 'Connection timed out';
-    return typeof found === 'number'
-      ? { exitCode: found, stdout: '', stderr, tookMs: 1 }
-      : { exitCode: 0, stdout: found, stderr: '', tookMs: 1 };
-  };
-  return {
-    host: { name: 'shop', own: false },
-    shell: {
-      run: (_host, command) => Promise.resolve(answer(command)),
-      runAll: (_host, commands) => Promise.resolve(commands.map(answer)),
-      disconnect: () => Promise.resolve(),
-    },
-  };
 }
 
 const listen = (pid: string): string => `LISTEN 0 128 0.0.0.0:80 0.0.0.0:* users:(("x",pid=${pid},fd=6))\n`;

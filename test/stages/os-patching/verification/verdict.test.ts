@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Workload } from '../../../../src/model/health/workload.ts';
 import { compareHealth } from '../../../../src/stages/os-patching/verification/compare-health.ts';
-import { advanceVerdict, type HealthVerdict } from '../../../../src/stages/os-patching/verification/verdict.ts';
+import { advanceVerdict, type HealthPoll, type HealthVerdict } from '../../../../src/stages/os-patching/verification/verdict.ts';
 import { buildReading, buildWorkload } from '../../../builders/workloads.ts';
 
 type Timeline = (atS: number) => Partial<Workload> & { readonly isPortClosed?: boolean; readonly isBooting?: boolean };
@@ -61,3 +61,71 @@ const rows: readonly (readonly [string, Timeline, string, Partial<Workload>?])[]
 ];
 for (const [title, timeline, expected, before] of rows)
   test(`calls ${title} ${expected}`, () => assert.equal(watch(timeline, before), expected));
+
+/** Polls a machine with two services and a container at these seconds, with a deadline of ten minutes. */
+function judgeAt(
+  seconds: readonly number[],
+  timeline: Timeline,
+  more: Partial<HealthPoll> = {},
+  other: Partial<Workload> = {},
+): HealthVerdict {
+  const [db, app] = [{ name: 'db.service' }, { kind: 'container', name: 'app' }] as const;
+  const baseline = { workloads: [{}, db, app].map((one) => JSON.stringify(buildWorkload(one))), ports: ['*:80'], lasting: ['ports *:80'] };
+  let verdict: HealthVerdict | undefined;
+  for (const atS of seconds) {
+    const { isPortClosed = false, isBooting = false, ...now } = timeline(atS);
+    const workloads = buildReading(now, ...[db, app].map((one) => (one.name === other.name ? { ...one, ...other } : one)));
+    const comparison = compareHealth(baseline, { lists: { ports: isPortClosed ? [] : ['*:80'] }, workloads });
+    verdict = advanceVerdict(verdict, { atMs: atS * 1000, comparison, startup: { isBooting, jobs: [] }, ...more }, 600_000);
+  }
+  return verdict ?? assert.fail('there was no poll');
+}
+
+const [wikiDown, dbDown] = ['service wiki.service is not running', 'service db.service is not running'];
+const failedDb = { name: 'db.service', state: 'failed' } as const;
+const lastChance = { isLastChance: true };
+const flapping: Timeline = (atS) => ({ isPortClosed: atS % 2 === 1 });
+const eightPolls = [0, 1, 2, 3, 4, 5, 6, 7];
+const verdicts: readonly (readonly [string, Parameters<typeof judgeAt>, HealthVerdict['result'], readonly string[]])[] = [
+  ['a failed service', [[0, 60], () => ({}), {}, failedDb], 'broken', [dbDown]],
+  [
+    'a container that is down for a minute',
+    [[0, 60], () => ({}), {}, { name: 'app', state: 'stopped' }],
+    'watching',
+    ['container app is not running'],
+  ],
+  [
+    'a service with a start job',
+    [[0, 60], () => ({ state: 'stopped' }), { startup: { isBooting: false, jobs: [{ service: 'wiki.service', id: '1' }] } }],
+    'starting',
+    [wikiDown],
+  ],
+  ['a service in its first retry', [[0, 60], () => ({ state: 'starting', restarts: 1 }), lastChance], 'starting', [wikiDown]],
+  ['a service in its second retry', [[0, 60], () => ({ state: 'starting', restarts: 2 })], 'broken', [wikiDown]],
+  ['a service that waits for its second retry', [[0, 60], () => ({ state: 'restarting', restarts: 1 })], 'broken', [wikiDown]],
+  [
+    'a failed service beside a slow one, at the last chance',
+    [[0, 60], () => ({ state: 'starting' }), lastChance, failedDb],
+    'broken',
+    [dbDown],
+  ],
+  ['a flapping port at the last chance', [eightPolls, flapping, lastChance], 'broken', ['port *:80 is not running']],
+  [
+    'a crashing service with its port',
+    [eightPolls, (atS) => ({ ...crashes(1)(atS), ...flapping(atS) }), lastChance, failedDb],
+    'broken',
+    [wikiDown, dbDown],
+  ],
+  ['a young service', [[0, 10], crashes(9999)], 'up', []],
+  ['a service that has just crashed once', [[0, 10], crashes(5, 1)], 'watching', []],
+];
+for (const [what, polls, expected, blamed] of verdicts)
+  test(`the verdict on ${what} is ${expected}`, () => {
+    const { result, regressions } = judgeAt(...polls);
+    assert.deepEqual([result, regressions], [expected, blamed]);
+  });
+
+test('doubts a service that is still young two minutes after the deadline', () => {
+  const { result, evidence } = judgeAt([0, 720], crashes(700));
+  assert.deepEqual([result, evidence], ['doubtful', ['service wiki.service has not stayed up for long enough']]);
+});
