@@ -250,7 +250,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       const results = [
         ...describePatchedMachines(event.patched, state),
         ...summarizeCveResults(event.cves),
-        ...formatGuestDowntimes(state, 'brief'),
+        ...formatGuestDowntimes(state),
       ].join('; ');
       const text = `run ${getRunOutcome({ ...state, phase: 'finished' })}: ${results}${formatRemainingMachineWork(event.left.map(omitRepeatedName))}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
@@ -265,7 +265,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       if (event.refused !== undefined && event.outstanding.length === 0)
         return warning(`run ended before it patched anything: ${event.refused}`);
       const remaining = formatRemainingMachineWork((event.unfinished ?? []).map(({ node, left }) => `${node}: ${left.join('; ')}`));
-      const downtime = formatGuestDowntimes(state, 'brief')
+      const downtime = formatGuestDowntimes(state)
         .map((text) => `; ${text}`)
         .join('');
       if (event.handedOver !== undefined)

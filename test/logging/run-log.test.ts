@@ -282,24 +282,24 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       { type: 'run.finished', patched: ['pve2', 'pve1'], left: [] },
       'warning',
-      'run finished: patched pve2, pve1; downtime: ct 200 (web) for 9 s',
+      'run finished: patched pve2, pve1; downtime: ct 200 (web) for 9 s plus its boot',
     ],
     [
       { type: 'run.finished', patched: [], left: ['pve3: nothing pending'] },
       'warning',
-      'run finished: nothing was patched; downtime: ct 200 (web) for 9 s; remaining: pve3: nothing pending',
+      'run finished: nothing was patched; downtime: ct 200 (web) for 9 s plus its boot; remaining: pve3: nothing pending',
     ],
   ],
   'run.abandoned': [
     [
       { type: 'run.abandoned', outstanding: [] },
       'warning',
-      'run cancelled: all temporary changes are undone; downtime: ct 200 (web) for 9 s',
+      'run cancelled: all temporary changes are undone; downtime: ct 200 (web) for 9 s plus its boot',
     ],
     [
       { type: 'run.abandoned', outstanding: ['pve2 is in HA maintenance'] },
       'err',
-      'run cancelled; downtime: ct 200 (web) for 9 s; undo by hand: pve2 is in HA maintenance',
+      'run cancelled; downtime: ct 200 (web) for 9 s plus its boot; undo by hand: pve2 is in HA maintenance',
     ],
   ],
 };

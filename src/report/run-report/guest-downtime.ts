@@ -61,14 +61,10 @@ export function formatDowntime(ms: number, excludesBoot: boolean): string {
 /** If more than this many guests were down, only the guest with the longest downtime is named. */
 const maxListedGuests = 3;
 
-/**
- * Formats a line such as `downtime: vm 101 (home) for 2 min 6 s plus its boot`. The list is empty if no guest was down.
- *
- * @param detail - `brief` gives only the figures, for a line that has other results too.
- */
-export function formatGuestDowntimes(state: RunState, detail: 'full' | 'brief' = 'full'): readonly string[] {
+/** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s plus its boot`. The list is empty if no guest was down. */
+export function formatGuestDowntimes(state: RunState): readonly string[] {
   const times = computeGuestDowntimes(state);
-  const measured = times.map(({ title, ms, excludesBoot }) => `${title} for ${formatDowntime(ms, excludesBoot && detail === 'full')}`);
+  const measured = times.map(({ title, ms, excludesBoot }) => `${title} for ${formatDowntime(ms, excludesBoot)}`);
   const restarted = listContainersRestartedByHa(state);
   const subject = restarted.length > maxListedGuests ? pluralize(restarted.length, 'container') : restarted.join(' and ');
   const texts = [
