@@ -13,7 +13,7 @@ import {
   type CrashHistories,
 } from '../../../gates/machine-health/steadiness.ts';
 import { describeFailedUnit, describeFinding, getBaselineCondition, type JudgedWorkload } from '../../../gates/machine-health/workloads.ts';
-import { formatWorkload, isRunning } from '../../../model/health/workload.ts';
+import { formatWorkload, isRunning, minLoopCrashes } from '../../../model/health/workload.ts';
 import type { Startup } from '../clients/startup.ts';
 import { listHealthProblems, type HealthComparison } from './compare-health.ts';
 import { advanceSettling, type Settling } from './settling.ts';
@@ -71,7 +71,8 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
     settling,
     crashes,
   });
-  const evidence = [...problems, ...crashing.map(describeCrashing)];
+  const backingOff = missing.filter(isBackingOff).map(({ subject }) => formatWorkload(subject));
+  const evidence = [...problems, ...new Set([...crashing, ...backingOff].map(describeCrashing))];
   if (loops.some((label) => !unproven.includes(label))) {
     const programs = crashing.filter((label) => !isPortLabel(label));
     return conclude('broken', evidence, [
@@ -90,6 +91,11 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
     return conclude(problems.length + listCrashing(crashes, atMs, 1).length === 0 ? 'up' : 'watching', evidence);
   const doubts = [...evidence, ...unsteady.map((label) => `${label} has not stayed up for long enough`)];
   return conclude(doubts.length === 0 ? 'healthy' : 'doubtful', doubts);
+}
+
+/** Docker waits up to a minute between restarts, so the polls see few crashes of a loop that began before them. */
+function isBackingOff({ before, now }: JudgedWorkload): boolean {
+  return now?.state === 'restarting' && now.restarts - (before?.restarts ?? 0) >= minLoopCrashes;
 }
 
 /** One retry is no damage, however long its delay is. */

@@ -41,6 +41,11 @@ const rows: readonly (readonly [string, Timeline, string, Partial<Workload>?])[]
   ['a crash every 3 s', crashes(3), `broken after 183 s: ${crashing}`],
   ['a crash every 55 s', crashes(55), `broken after 275 s: ${crashing}`],
   ['a crash loop in a boot that never ends', (atS) => ({ ...crashes(20)(atS), isBooting: true }), `broken after 1200 s: ${crashing}`],
+  [
+    'a crash loop whose restarts have become rare before the first poll',
+    (atS) => ({ state: 'restarting', restarts: 9 + Math.floor(atS / 63) }),
+    `broken after 60 s: service wiki.service is not running: ${crashing}`,
+  ],
   ['a crash loop from before the update', crashes(3), 'healthy after 10 s', { restarts: 170, ageMs: 2000 }],
   ['a crash loop that may be from before the update', crashes(3), `doubtful after 183 s: ${crashing}`, { restarts: 2, ageMs: 2000 }],
   ['a crash loop after restarts that were long ago', crashes(3), `broken after 183 s: ${crashing}`, { restarts: 170 }],
