@@ -114,6 +114,7 @@ ${rows.join('\n')}
 | alert | fires when |
 | --- | --- |
 | \`ProxrollStale\` | no run of the whole cluster has succeeded for 8 days, unless named schedules cover every node; or the schedule in its label is stale |
+| \`ProxrollMetricsMissing\` | no metrics have arrived for two hours. If other clusters still send theirs, it ends after a week |
 | \`ProxrollFailed\`, \`ProxrollMachineFailed\` | a run ended with an error, or a machine failed in its last run |
 | \`ProxrollStartRefused\`, \`ProxrollScheduleRefused\` | a run or a named schedule could not start |
 | \`ProxrollPaused\` | a run waits for you |
@@ -133,7 +134,7 @@ The four alerts whose names end in \`Pending\` also wait until a day after the s
 
 A schedule is stale one day after the first start that follows its last success. A run that overruns has until a day after its second window opens.
 
-A finished run is a success of its schedule, even with nothing to do, and a successful run of everything counts for all schedules. So that no machine stays unpatched without an alert, a run is no success if it
+A finished run is a success of its schedule, even with nothing to do, and a successful run of everything that belongs to no named schedule counts for all schedules. So that no machine stays unpatched without an alert, a run is no success if it
 skipped a machine for a fault, lost a target or an approved security update, or if an \`update\` command declined or was not run. A stopped guest, a hold, an unsupported system and your own settings do not prevent a success.
 A run with targets, without the nodes or with \`upgrade: none\` is no success of the whole cluster.
 `;

@@ -21,6 +21,26 @@ groups:
           description: 'Its run was missed, held up, did not finish, or a machine failed in it. On the node where proxroll runs: proxroll status'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
+      - alert: ProxrollStale
+        # The first rule has no time to count from until a run has succeeded.
+        expr: proxroll_last_check_timestamp_seconds unless proxroll_last_success_timestamp_seconds unless proxroll_nodes_scheduled == 1
+        for: 8d
+        labels: { severity: warning, scope: first-run }
+        annotations:
+          summary: 'No patch run of {{ $labels.cluster }} has succeeded yet'
+          description: 'On the node where proxroll runs: proxroll status, systemctl list-timers proxroll.timer'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollMetricsMissing
+        # The first part notices the loss of one cluster among several. The delay covers the reboot of proxroll's own node.
+        expr: (max by (cluster) (max_over_time(proxroll_info[7d])) unless on (cluster) proxroll_info) or absent_over_time(proxroll_info[7d])
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: 'Prometheus gets no metrics from proxroll{{ with $labels.cluster }} of {{ . }}{{ end }}'
+          description: 'No other alert can fire. Check the node where proxroll runs, and its node_exporter'
+          runbook_url: '{{ with printf "max_over_time(proxroll_info{cluster=%q,web!=\"\"}[7d])" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
       - alert: ProxrollScheduleRefused
         expr: proxroll_schedule_start_refused == 1 unless proxroll_schedule_held_up == 1
         for: 10m

@@ -29,6 +29,46 @@ tests:
       - { alertname: ProxrollSecurityPending, eval_time: 14d }
       - { alertname: ProxrollFiguresOld, eval_time: 14d }
 
+  - name: metrics that stop arriving raise an alert that lasts, but a reboot does not
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x12 _x12 1x24' }
+      - { series: 'proxroll_info{cluster="office",version="1.0"}', values: '1x144' }
+    alert_rule_test:
+      - { alertname: ProxrollMetricsMissing, eval_time: 2h }
+      - alertname: ProxrollMetricsMissing
+        eval_time: 7h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab }
+            exp_annotations:
+              summary: Prometheus gets no metrics from proxroll of homelab
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: No other alert can fire. Check the node where proxroll runs, and its node_exporter
+      - alertname: ProxrollMetricsMissing
+        eval_time: 8d
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: Prometheus gets no metrics from proxroll
+              runbook_url: ''
+              description: No other alert can fire. Check the node where proxroll runs, and its node_exporter
+
+  - name: a site that has never had a successful run is stale after eight days
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x2400' }
+      - { series: 'proxroll_last_check_timestamp_seconds{cluster="homelab"}', values: '0+300x2400' }
+    alert_rule_test:
+      - { alertname: ProxrollStale, eval_time: 7d23h }
+      - alertname: ProxrollStale
+        eval_time: 8d1h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, scope: first-run }
+            exp_annotations:
+              summary: No patch run of homelab has succeeded yet
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'On the node where proxroll runs: proxroll status, systemctl list-timers proxroll.timer'
+
   - name: a certificate that clients are shown must be told two weeks before it expires
     interval: 5m
     input_series:
@@ -400,6 +440,7 @@ tests:
   - name: pending work must wait for the run that is responsible for it
     interval: 5m
     input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0"}', values: '1x2900' }
       - { series: 'proxroll_node_reboot_due_since_timestamp_seconds{cluster="homelab",node="pve2"}', values: '0x2900' }
       - { series: 'proxroll_node_security_pending_since_timestamp_seconds{cluster="homelab",node="pve2"}', values: '0x2900' }
       - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '0x2900' }
