@@ -10,7 +10,7 @@ import type { HaRuleSpec } from '../world/spec.ts';
 
 export interface ConfigFileWorld extends HaStatusWorld {
   readonly guests: SimGuests;
-  readonly backupJobs: { formatConfig(): string };
+  readonly backupJobs: { formatConfig(): string; formatCrontab(): string };
   readonly crs: string | undefined;
 }
 

@@ -214,7 +214,7 @@ test('changes stops listing a backup as soon as the user has deleted it', async 
 test('changes stops listing a snapshot as soon as the user has deleted it', async () => {
   const { program, world, run } = await createSite('snapshot: keep');
   await run(fails);
-  const [command = ''] = /pct delsnapshot 121 \S+/.exec((await program.calls(['changes'])).out) ?? [];
-  await program.clock.drive(world.execute(world.node('pve1'), command.split(' ')));
+  const [, name = ''] = /pct delsnapshot 121 (\S+)/.exec((await program.calls(['changes'])).out) ?? [];
+  await program.clock.drive(world.execute(world.node('pve1'), ['pct', 'delsnapshot', '121', name]));
   assert.equal((await program.calls(['changes'])).out.trim(), 'No temporary changes are in place.');
 });

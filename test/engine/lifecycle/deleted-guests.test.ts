@@ -28,7 +28,7 @@ for (const [situation, vmid, hasBegun] of [
     apt.failing.clear();
     apt.repair();
     const sentCount = messages.length;
-    const { exit, output } = await type('resume --now');
+    const { exit } = await type('resume --now');
     assert.deepEqual([exit, listPauses()], [0, ['upgrade.failed']]);
     assert.deepEqual(
       messages.slice(sentCount).flatMap(({ severity, outcome }) => (severity === 'error' ? outcome : [])),
