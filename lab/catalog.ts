@@ -147,6 +147,12 @@ export const proofCatalog = {
     variants: [['trixie']],
     cost: { minutes: 3 },
   },
+  'problems-upgrade': {
+    usage: 'DEB [--previous DEB]',
+    summary: 'replaces the previous release while guests have open problems, kept snapshots and backups, and a run is paused',
+    variants: [['trixie']],
+    cost: { minutes: 12, cores: 0.25 },
+  },
   guests: { usage: 'DEB [--record]', summary: 'the outcome for each kind of guest under each policy', variants: bothSuites },
   'quick-boot': {
     usage: '[--record]',

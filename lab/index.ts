@@ -156,6 +156,7 @@ async function downloadProofDependencies(
     case 'handover':
     case 'package-upgrade':
     case 'drained-upgrade':
+    case 'problems-upgrade':
     case 'calendar':
     case 'outages':
     case 'schedules':

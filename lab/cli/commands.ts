@@ -43,6 +43,7 @@ import { proveApprovedVersions } from '../proofs/approved-versions/prove.ts';
 import { proveCalendar } from '../proofs/schedules/prove-calendar.ts';
 import { proveSchedules } from '../proofs/schedules/prove.ts';
 import { proveNights } from '../proofs/patching/nights.ts';
+import { proveProblemsUpgrade } from '../proofs/patching/problems-upgrade.ts';
 import { proveOutages } from '../proofs/schedules/prove-outages.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
@@ -67,6 +68,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   handover: proveHandover,
   'package-upgrade': provePackageUpgrade,
   'drained-upgrade': proveDrainedUpgrade,
+  'problems-upgrade': proveProblemsUpgrade,
   guests: (labRun, { deb, suite, record }) => proveGuests(labRun, deb, suite, record === true),
   'quick-boot': (_labRun, { suite, record }) => proveQuickBoots(suite, record === true),
   run: proveRun,

@@ -12,6 +12,7 @@ const statusSchema = z.object({
   carried: z.boolean().optional(),
   paused: pauseSchema.optional(),
   loans: z.array(z.object({ kind: z.string(), what: z.string(), byHand: z.string() })).default([]),
+  problems: z.array(z.object({ vmid: z.number().optional(), kind: z.string(), sinceMs: z.number() })).default([]),
   nodes: z.array(z.object({ node: z.string(), status: z.string() })).default([]),
 });
 

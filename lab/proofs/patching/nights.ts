@@ -24,6 +24,7 @@ import { prepareTools } from '../../tools.ts';
 import { readLatestJournalEntries } from '../../verification/journal.ts';
 import { formatVerdicts, printHeading, printSection } from '../../verification/report.ts';
 import { createVerdict, type Verdict } from '../../verification/verdict.ts';
+import { ageExistingBackups } from './backup-age.ts';
 import { bootGuestSystems } from './systems.ts';
 
 const [failing, vendor, healthy] = [110, 120, 130];
@@ -106,16 +107,6 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
   expect('status shows no problem after the repair', await print('proxroll status; echo "exit $?"'), /^(?!.*(vendor|failed)).*exit 0 $/);
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
-}
-
-/** Makes the storage list its present backups as 25 hours older, because a backup from the last day would serve the next night too. */
-function ageExistingBackups(cluster: LabCluster): void {
-  const [{ asked }, nowS] = [cluster, Date.now() / 1000];
-  const age = (ctime: string): string => (Number(ctime) < nowS ? `${Number(ctime) - 25 * 3600}` : ctime);
-  cluster.asked = async (node, argv, caller) => {
-    const reply = await asked(node, argv, caller);
-    return argv[0] === 'pvesh' ? { ...reply, stdout: reply.stdout.replaceAll(/(?<="ctime":)\d+/g, age) } : reply;
-  };
 }
 
 /** Adds a version to the vendor's repository, signs that with the named key, and returns the path of the archive. */
