@@ -92,6 +92,12 @@ export const journalScenarioNames: readonly string[] = [
   'silences-survive-crashes',
   'two-nodes-with-qdevice',
   'undrain-shows-differences-for-acceptance',
+  'timer-gives-up-a-drain',
+  'timer-postpones-a-run-without-repositories',
+  'timer-patches-guests-after-a-node-has-died',
+  'ha-container-restarts-for-its-fix',
+  'service-keeps-crashing-after-its-update',
+  'services-cannot-be-read-before-an-update',
 ];
 
 export interface JournalFixture {
