@@ -9,6 +9,7 @@ type Lists = Readonly<Record<string, readonly string[]>>;
  * @param configured - What it is set up to start. A list that could not be read is missing, and proves no removal.
  */
 export function listUnconfiguredItems(baseline: Lists, configured: Lists): readonly string[] {
+  // Stryker disable next-line ArrayDeclaration: a further entry that names no item matches nothing.
   const { lasting = [], nofailShares = [] } = baseline;
   return Object.entries(configured).flatMap(([what, names]) =>
     (baseline[what] ?? [])

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  canEnterGuest,
   isGuestEnrolled,
   listMissingNofailShares,
   listNameResolutionRegressions,
@@ -12,7 +13,7 @@ import {
 } from '../../src/gates/health-baseline.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import type { MachineBaseline, StorageState, SystemBaseline } from '../../src/model/run/health.ts';
-import { config } from '../builders/cluster.ts';
+import { config, guest as buildGuest } from '../builders/cluster.ts';
 import { buildReading, buildWorkload } from '../builders/workloads.ts';
 
 const unreadable = unknownValue('no answer');
@@ -199,5 +200,31 @@ test('lists the nofail shares that are missing or cannot be checked', () => {
   assert.deepEqual(listMissingNofailShares({ nofailShares: ['/a'] }, unknownValue('timeout')), ['/a cannot be checked (timeout)']);
   assert.deepEqual(listMissingNofailShares({ nofailShares: ['/a', '/b'] }, knownValue(['/a'])), [
     '/b is no longer mounted, perhaps because the guest started before the server of that share',
+  ]);
+});
+
+for (const [what, facts, entry, expected] of [
+  ['a container', { kind: 'lxc' }, {}, true],
+  ['a container that is not enrolled', { kind: 'lxc', name: 'wiki' }, {}, false],
+  ['a VM without an agent', {}, {}, false],
+  ['a VM with an agent', { configFacts: { agent: '1' } }, {}, true],
+  ['a VM with SSH', {}, { ssh: 'root@192.0.2.20' }, true],
+  ['a VM with Windows', { configFacts: { agent: '1', isWindows: true } }, {}, false],
+] as const)
+  test(`${expected ? 'enters' : 'does not enter'} ${what}`, () => {
+    assert.equal(
+      canEnterGuest(buildGuest(120, { name: 'shop', ...facts }), config({ guests: { patch: { 120: { name: 'shop', ...entry } } } })),
+      expected,
+    );
+  });
+
+test('a system unit that had failed is excused only by the list of failed units, and any other service by its own state', () => {
+  const failed = [
+    { name: 'wiki.service', state: 'failed' },
+    { name: 'nginx', state: 'failed' },
+  ] as const;
+  const workloads = failed.map((one) => JSON.stringify(buildWorkload(one)));
+  assert.deepEqual(listSystemRegressions({ failedUnits: [], workloads }, { ...same, workloads: buildReading(...failed) }), [
+    'wiki.service has failed',
   ]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listUnconfiguredItems, omitRemovedItems } from '../../src/gates/removed-on-purpose.ts';
+import { buildWorkload } from '../builders/workloads.ts';
 
 const baseline = {
   services: ['nginx', 'cron'],
@@ -30,4 +31,18 @@ test('a removed service takes the ports and the DNS probes with it, but no confi
 
 test('a nofail share can be removed on purpose', () => {
   assert.deepEqual(listUnconfiguredItems({ mounts: ['/a', '/b'], nofailShares: ['/a'] }, { mounts: [] }), ['mounts /a']);
+});
+
+test('a removed service takes only its own ports with it if their owners are known', () => {
+  const [nginx = '', cron = '', ssh = ''] = [{ name: 'nginx', ports: ['80'] }, { name: 'cron' }, { name: 'ssh', ports: ['22'] }].map(
+    (one) => JSON.stringify(buildWorkload(one)),
+  );
+  const known = { workloads: [nginx, cron, ssh], ports: ['80', '22'], lasting: ['ports 80', 'ports 22'] };
+  assert.deepEqual(omitRemovedItems(known, ['services nginx', 'services cron']), {
+    ...known,
+    workloads: [ssh],
+    lasting: ['ports 22'],
+    answers: [],
+  });
+  assert.deepEqual(omitRemovedItems({ workloads: [nginx] }, ['services nginx']), { workloads: [], answers: [] });
 });

@@ -129,3 +129,15 @@ test('a paused run holds up only the schedules that it names, and the runs that 
   assert.deepEqual(decide({ ...passable, heldSchedules: ['guests'] }), { kind: 'not-due' });
   assert.deepEqual(decide(passable, { ...aside, resumesAtMs: nowMs, waitsForOtherRun: true }), { kind: 'begin', start });
 });
+
+test('a regular start replaces a queued retry of its schedule', () => {
+  const waiting = [{ name: 'guests', dueAtMs: at('09T01:00'), isRetry: true }] as const;
+  assert.deepEqual(addDueStarts({ waiting }, config, at('09T02:00'), at('09T03:01')).queue.waiting, [
+    { name: 'guests', dueAtMs: at('09T03:00') },
+  ]);
+});
+
+test('reports a start that a passable run holds up for the operator', () => {
+  const holding = { ...stuck, schedule: 'guests', letsOthersPass: true, heldSchedules: ['guests'] };
+  assert.deepEqual(decideTimerStart({ queue: { waiting: [start] }, due: ['guests'] }, [holding], nowMs), { kind: 'held-up' });
+});

@@ -59,3 +59,9 @@ for (const [what, path, text] of [
       [older, true],
     ]);
   });
+
+test('a run that waits for its window holds up only its own schedule', async () => {
+  const site = new ScheduleSite(`schedule: sun 04:00\n${config}`);
+  await site.addRun('window.closed', ofNodes);
+  assert.deepEqual(await read(site, 'heldSchedules', 'waitsForOtherRun'), [[['nodes'], false]]);
+});

@@ -4,12 +4,12 @@ import { configSchema } from '../../../src/config/schema.ts';
 import { readMachineRecords, readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { reviewOpenProblems } from '../../../src/inventory/problems/review-problems.ts';
 import { collectInventory } from '../../../src/inventory/refresh.ts';
-import { unknownValue } from '../../../src/model/query-result.ts';
+import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 import type { UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
-import { firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
+import { BackupTurn, firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
 import { addBackup, addSnapshot, storeCopies } from '../../stages/os-patching/copies/recorded-copies.ts';
 
@@ -141,4 +141,51 @@ test('forgets a snapshot that the administrator has deleted', async () => {
   guest.applyPendingConfig();
   await harness.drive(reviewOpenProblems(harness.runtime, await harness.drive(harness.context.refreshClusterState())));
   assert.deepEqual((await readMachineRecords(harness.runtime.ports.store))[0]?.copies, copies.slice(1));
+});
+
+for (const [what, vmid, manualNode, isOutage] of [
+  ['is an outage', 120, 'pve3', true],
+  ['is expected on a drained node', 120, 'pve2', false],
+  ['says nothing about another guest', 999, 'pve3', false],
+] as const)
+  test(`a guest that stops after an ignored shutdown ${what}`, async () => {
+    const turn = await BackupTurn.create({ guestYaml: 'status: stopped' });
+    const { harness } = turn;
+    await storeCopies(turn, [addBackup(turn, 1)], { guest: { kind: 'lxc', vmid, name: 'media' }, ignoredShutdown: { atMs: 1 } });
+    const lock = knownValue({ node: 'pve1', run: firstRun, bootId: 'b1', sinceMs: 0, manualNode });
+    await harness.drive(reviewOpenProblems(harness.runtime, { ...harness.context.getClusterState(), lock }));
+    assert.equal((await readMachineRecords(harness.runtime.ports.store))[0]?.ignoredShutdown?.outage !== undefined, isOutage);
+  });
+
+for (const isServiceDown of [false, true])
+  test(`half-installed packages are ${isServiceDown ? 'not the only damage beside a stopped service' : 'recorded as the only damage'}`, async () => {
+    let subject: GuestWithBaseline | undefined;
+    const change = (guest: GuestWithBaseline): void => {
+      subject = guest;
+      guest.harness.faults.arm({
+        host: title,
+        command: '--audit',
+        does: { kind: 'exits', exitCode: 0, stdout: 'libc6 is half configured\n', stderr: '' },
+      });
+      if (isServiceDown) guest.stop();
+    };
+    assert.match(await review({ change }), /not fully installed/);
+    assert.ok(subject !== undefined);
+    assert.equal(
+      (await readMachineRecords(subject.harness.runtime.ports.store))[0]?.unverified?.[0]?.isOnlyHalfInstalled,
+      isServiceDown ? undefined : true,
+    );
+  });
+
+test('only a full refresh lists the storage of a backup that a problem offers', async () => {
+  const turn = await BackupTurn.create({ guestYaml: 'inside: {}' });
+  const { harness } = turn;
+  const cluster = harness.context.getClusterState();
+  await storeCopies(turn, [addBackup(turn, 1, { heldFor: 'failure' })]);
+  const { inventory } = await harness.drive(collectInventory(harness.runtime, cluster, { fetchLists: false }));
+  for (const given of [undefined, inventory]) {
+    harness.commands.length = 0;
+    await harness.drive(reviewOpenProblems(harness.runtime, cluster, given));
+    assert.equal(harness.countCommands(/\bnas\b/), given === undefined ? 0 : 1);
+  }
 });

@@ -224,3 +224,36 @@ test('skips the guest if its storage allows no further protected backup', async 
   assert.match(await readPause(turn.run()), /^skip: .*no further protected backup/);
   assert.equal(countBackups(turn), 0);
 });
+
+const excluding = { id: 'nightly', vmid: '120', 'exclude-path': ['/srv'], 'next-run': 2_000_000_000 };
+const harmless = [
+  { ...excluding, vmid: '121' },
+  { ...excluding, storage: 'usb' },
+  { ...excluding, 'exclude-path': [] },
+];
+for (const [what, kind, jobs, isAccepted] of [
+  ['a container whose files a job leaves out', 'lxc', [...harmless, excluding], false],
+  ['a container whose jobs cannot be read', 'lxc', 'garbage', false],
+  ['a container that its job saves completely', 'lxc', harmless, true],
+  ['a VM, to which excluded paths do not apply', 'qemu', [excluding], true],
+] as const)
+  test(`${isAccepted ? "accepts the user's" : 'accepts only its own'} backup of ${what}`, async () => {
+    const turn = await BackupTurn.create({ kind });
+    const [own, users] = [turn.addBackup(2 * hourMs, currentRun, { kind }), turn.addBackup(hourMs, undefined, { kind })];
+    turn.harness.faults.arm({ command: '/cluster/backup', does: { kind: 'exits', exitCode: 0, stdout: JSON.stringify(jobs), stderr: '' } });
+    await turn.begin();
+    const context = turn.withCluster(() => ({ mayHaveBackupJobs: true }));
+    assert.deepEqual(await turn.harness.drive(backUpGuestHandler.probe(turn.step, turn.memo, context)), {
+      yes: true,
+      detail: isAccepted ? users : own,
+    });
+  });
+
+test('fails if its new backup is corrupt', async () => {
+  const turn = await BackupTurn.create();
+  await turn.run();
+  await turn.harness.advance(2 * minuteMs);
+  for (const backup of turn.harness.world.backups.listOn('nas', 'pve2')) backup.isCorrupt = true;
+  assert.match(await readPause(turn.probe()), /is corrupt, .* has failed verification/);
+  assert.match(turn.harness.changingCommands.at(-1) ?? '', /^pve2: systemctl stop /);
+});

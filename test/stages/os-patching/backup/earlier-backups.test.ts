@@ -180,3 +180,14 @@ for (const isStillStuck of [true, false])
       turn.harness.faults.arm({ command: 'pvesm free', does: { kind: 'exits', exitCode: 0, stdout: '', stderr: 'denied' } });
     assert.match(await makeRoom(turn, isStillStuck ? undefined : []), isStillStuck ? /would pile up/ : /^$/);
   });
+
+for (const corruptNight of [1, 2])
+  test(`makes room by giving up the corrupt backup of night ${corruptNight}`, async () => {
+    const turn = await BackupTurn.create({ storageYaml: 'content: backup, max-protected-backups: 2' });
+    const copies = [1, 2].map((night) => addBackup(turn, night, {}, { isCorrupt: night === corruptNight }));
+    await storeCopies(turn, copies);
+    const onItsNode = valueOrDefault(turn.harness.context.getClusterState().storages, []).filter(
+      (row) => row.node === 'pve2' || row.storage !== 'nas',
+    );
+    assert.deepEqual([await makeRoom(turn, onItsNode), turn.volumes], ['', [copies[2 - corruptNight]?.name]]);
+  });

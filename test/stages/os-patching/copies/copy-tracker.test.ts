@@ -95,3 +95,14 @@ test('calls a copy unconfirmed unless its run still waits for its window', async
     [1, 2].map((night) => [getRun(night), 'unconfirmed', 'delete it']),
   );
 });
+
+test('holds only the copy from before a failure, and lets no ignored copy replace another', async () => {
+  const turn = await BackupTurn.create();
+  const copies = [addBackup(turn, 1, { heldFor: 'failure' }), addBackup(turn, 2), addBackup(turn, 3)];
+  const tracker = await storeCopies(turn, copies);
+  assert.deepEqual(
+    copies.map((copy) => tracker.isHeld(copy)),
+    [true, false, false],
+  );
+  assert.deepEqual(tracker.listSurplus([copies[2]?.name ?? '']), []);
+});

@@ -107,3 +107,23 @@ test('deletes nothing while an earlier job of the guest keeps running', async ()
   await assert.rejects(remove(), /pve2 is still running a task/);
   assert.deepEqual(listChecks(turn), []);
 });
+
+for (const [what, ageHours, other, cause, isReported] of [
+  ['that replication still needs', 59, 'mine', 'base', false],
+  ['that replication has needed for days', 61, 'mine', 'base', true],
+  ['that replication needs beside a second one', 1, `proxroll-${currentRun}`, 'base', true],
+  ['whose sync has not ended for days', 61, 'mine', 'sync', true],
+] as const)
+  test(`${isReported ? 'reports' : 'quietly keeps'} a snapshot ${what}`, async () => {
+    const turn = await BackupTurn.create({ guestYaml: 'replicas: { pve3: { age: 5m } }' });
+    const { guest, harness } = turn;
+    guest.snapshots = [other];
+    const copy = addSnapshot(turn, 1, { atMs: harness.clock.now() - ageHours * 3_600_000 });
+    guest[cause === 'base' ? 'replicationBaseLostAtMs' : 'replicatesUntilMs'] = harness.clock.now() + 3_600_000;
+    await harness.drive(deleteOwnSnapshot(await storeCopies(turn, [copy]), copy, getTarget(turn)));
+    assert.deepEqual([guest.snapshots.length, Math.floor(harness.elapsedMs / 60_000)], [2, cause === 'sync' ? 10 : 0]);
+    assert.deepEqual(
+      turn.warnings.map((warning) => warning.endsWith('on pve2: pvesr status')),
+      isReported ? [true] : [],
+    );
+  });

@@ -149,3 +149,21 @@ test('offers nothing for a guest without snapshots, or without a node', async ()
   assert.deepEqual(describeKeptGuestSnapshot(deleted, bare.harness.context), []);
   assert.deepEqual(describeKeptGuestSnapshot(deleted, (await createWithSnapshot()).harness.context), []);
 });
+
+test('says which ZFS snapshots a manual rollback destroys, and how', async () => {
+  const turn = await createWithSnapshot();
+  await describeSnapshot(turn);
+  const describe = (...names: readonly string[]): string => {
+    const zfs = names.map((name) => ({ dataset: 'tank/disk', name, isInConfig: name !== 'auto' }));
+    return (
+      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, zfs)[0]?.replace(
+        /.*snapshots of this guest|; qm rollback.*/g,
+        '',
+      ) ?? ''
+    );
+  };
+  const force = `qm stop 120; zfs rollback -r tank/disk@${snapshotName}`;
+  assert.equal(describe(snapshotName, 'mine'), ' (so far mine), run on pve2: qm delsnapshot 120 mine');
+  assert.equal(describe(snapshotName, 'auto'), ` (so far auto), run on pve2: ${force}`);
+  assert.equal(describe('auto', snapshotName), `, run on pve2: ${force}`);
+});

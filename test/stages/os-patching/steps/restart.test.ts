@@ -202,3 +202,10 @@ test('does not blame the guest if its node misses one query at the last chance f
   });
   await assert.rejects(turn.probe('restart', memo), { name: 'ShellError' });
 });
+
+test('takes a container out of HA before it restarts it', async () => {
+  const { turn, memo } = await beginGuest({ kind: 'lxc', guestYaml: 'ha: {}' });
+  await turn.run('restart', memo);
+  assert.match(turn.harness.changingCommands.join(), /ha-manager set ct:120 --state ignored,pve2: systemd-run --unit=proxroll-guest-120-/);
+  assert.equal(turn.harness.listEvents('step.acting').length, 1);
+});

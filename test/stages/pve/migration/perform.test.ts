@@ -223,3 +223,20 @@ test('passes the end of an interrupted HA maintenance to the step, if it handles
     await (await createFixture('', options)).perform({ kind: 'call-off-maintenance', node: 'pve2', interruption: 'cancel' });
   assert.deepEqual(calls, ['pve2 cancel']);
 });
+
+test('makes a late announcement of the reboot before the first guest that was not stuck', async () => {
+  const { harness, round, perform, getGuest } = await createFixture('config: { guests: { policy: shutdown } }');
+  Object.assign(harness.runtime, { flushNotifications: () => Promise.resolve() });
+  await harness.record({
+    type: 'steps.planned',
+    wave: 'after:pve2',
+    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' }],
+  });
+  const countAfter = async (vmid: number): Promise<number> => {
+    await perform({ kind: 'begin-disruption', guest: getGuest(vmid) });
+    return harness.listEvents('reboot.announced').length;
+  };
+  assert.equal(await countAfter(110), 0);
+  round.session.memory = { ...round.session.memory, announcesLate: true, firstVmids: [102] };
+  assert.deepEqual([await countAfter(102), await countAfter(111)], [0, 1]);
+});

@@ -307,3 +307,22 @@ for (const [what, node, out, hosts] of [
     const asked = harness.commands.flatMap((line) => (line.includes('*.pid') ? line.slice(0, 4) : []));
     assert.deepEqual([...new Set(asked)].sort(), hosts);
   });
+
+test('announces the reboot only after the guest that was stuck has stopped', async () => {
+  const yaml = 'guests: { 104: { on: pve2 } }\nconfig: { guests: { policy: shutdown } }';
+  const harness = await EngineHarness.fromScenario(yaml, { began: { trigger: 'timer' } });
+  Object.assign(harness.runtime, { flushNotifications: () => Promise.resolve() });
+  const failedDrain = { atMs: 0, headline: '', advice: '', guests: [{ vmid: 104, method: 'shutdown' }] };
+  harness.context.perRun.machineRecords = Promise.resolve([{ title: 'pve2', failedDrain }]);
+  await harness.record({
+    type: 'steps.planned',
+    wave: 'after:pve2',
+    steps: [{ id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' }],
+  });
+  await runDrain(harness);
+  const order = harness.events.filter(({ type }) => type === 'guest.leaving' || type === 'reboot.announced');
+  assert.deepEqual(
+    order.map((event) => ('vmid' in event ? event.vmid : event.type)),
+    [104, 'reboot.announced', 102],
+  );
+});

@@ -1,7 +1,7 @@
-import type { HostFacts, KernelFacts } from '../../../../../src/model/cluster/node.ts';
-import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
+import type { BootPartition, HostFacts, KernelFacts } from '../../../../../src/model/cluster/node.ts';
+import { knownValue, mapQueryResult, unknownValue } from '../../../../../src/model/query-result.ts';
 import { gib, mib } from '../../../../../src/model/text/format.ts';
-import { emptyPackageSet } from '../../../../builders/cluster.ts';
+import { emptyPackageSet, packageSet } from '../../../../builders/cluster.ts';
 import { beforeNodeScope, clusterWithNodeFacts } from '../check-table.ts';
 import { testFindings } from '../finding-table.ts';
 
@@ -52,4 +52,26 @@ testFindings('archive-space', [
   ['blocks with less', withFree('/var', 163 * mib, { fetchBytes }), /^blocker pve2: .*; 100 MiB to download \|/],
   ['assumes a large download if apt cannot tell', withFree('/var', gib - 1), /^blocker pve2: .*; 1 GiB required \|/],
   ['leaves unknown space to the check of the root', unknown],
+]);
+
+const newKernel = knownValue(packageSet('proxmox-kernel-6.17.4-2-pve-signed'));
+const withPartition = (partition: BootPartition) =>
+  clusterWithNodeFacts({
+    kernel: mapQueryResult(kernel, (facts): KernelFacts => ({ ...facts, loader: { kind: 'managed', partitions: [partition] } })),
+    pending: newKernel,
+    bootSpace: knownValue({ partitions: [{ uuid: 'FULL', freeBytes: 0 }] }),
+  });
+testFindings('boot-space', [
+  [
+    'names the kernels on a full boot partition',
+    withPartition({ uuid: 'FULL', versions: ['6.8', '6.14'] }),
+    /^blocker pve2: .*it holds 6.8, 6.14 /,
+  ],
+  [
+    'warns of a boot partition that cannot be read',
+    withPartition({ uuid: 'OTHER', versions: [] }),
+    /^warning pve2: .*OTHER of pve2 is unknown/,
+  ],
+  ['ignores a boot partition that has the kernel', withPartition({ uuid: 'OTHER', versions: ['6.17.4-2-pve'] })],
+  ['ignores a boot partition that is gone', withPartition({ uuid: 'OTHER', versions: [], gone: true })],
 ]);
