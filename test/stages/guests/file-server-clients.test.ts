@@ -59,3 +59,17 @@ test('only a known writer stands in the way of a rollback', async () => {
   assert.deepEqual(await read(turn, { ...plain, dependencies: () => Promise.resolve([other]) }), [other, clients()]);
   assert.deepEqual(await read(await createServer(1, 80)), []);
 });
+
+test('leaves three quarters of the remaining time to the other guests', async () => {
+  const turn = await createServer(Infinity);
+  const { config } = turn.harness.runtime;
+  Object.assign(turn.harness.runtime, { config: { ...config, deadlines: { ...config.deadlines, run: 8 } } });
+  await wait(turn);
+  assert.equal(Math.round(turn.harness.elapsedMs / 60_000), 2);
+});
+
+test('does not go ahead if the process is stopped during the wait', async () => {
+  const turn = await createServer(Infinity);
+  turn.harness.after(10_000, () => turn.harness.stop());
+  await assert.rejects(wait(turn), { name: 'ProcessStoppedError' });
+});
