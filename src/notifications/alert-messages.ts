@@ -37,8 +37,8 @@ export function buildAlertNotifications(
           ? { kind: 'unhealthy', code: 'node-health' }
           : { kind: 'problems' }),
         severity: isOpen ? severity : 'info',
-        outcome,
-        ...(second === undefined ? {} : { news: `${outcome} of ${formatSubjects(alerts)}` }),
+        outcome: `${outcome}${formatRemaining(alerts)}`,
+        ...(second === undefined ? {} : { news: `${outcome} of ${formatSubjects(alerts)}${formatRemaining(alerts)}` }),
         text: 'To see all open problems, run: proxroll status',
         facts,
         ...(facts.length > maxBriefAlerts ? { brief: facts.slice(0, maxBriefAlerts) } : {}),
@@ -68,10 +68,18 @@ function formatSubjects(alerts: readonly Alert[]): string {
   return formatShortList([...new Set(alerts.map(({ subject }) => subject))]);
 }
 
+/** Keeps the end of one problem from reading like an all-clear for a machine that has another. */
+function formatRemaining(ended: readonly Alert[]): string {
+  const [first, ...others] = new Set(
+    ended.flatMap(({ subject, remaining }) => (remaining === undefined ? [] : `${subject}, ${remaining}`)),
+  );
+  return first === undefined ? '' : `; remaining: ${first}${others.length === 0 ? '' : `, and ${others.length} more`}`;
+}
+
 /** Builds the headline of a result from the first alert that it begins, or else from those that it ends. */
 export function formatNews(begun: readonly Alert[], ended: readonly Alert[]): string | undefined {
   const first = begun.find(({ source }) => source === 'machine') ?? begun[0];
-  if (first === undefined) return ended.length === 0 ? undefined : `resolved: ${formatSubjects(ended)}`;
+  if (first === undefined) return ended.length === 0 ? undefined : `resolved: ${formatSubjects(ended)}${formatRemaining(ended)}`;
   // The evidence and the advice are left to the body.
   const [cause = ''] = first.detail.split(/; |(?<!\b(?:vm|ct) \d+) \(/, 1);
   const more = begun.length === 1 ? '' : `, and ${begun.length - 1} more`;

@@ -40,6 +40,8 @@ export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   readonly steps?: readonly AdviceStep[];
   /** True if its beginning is no news, because it only follows from another alert. */
   readonly isConsequence?: true;
+  /** If this alert has ended, the label of the most serious problem that its machine still has. */
+  readonly remaining?: string;
 };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 
@@ -86,12 +88,14 @@ export function compareAlerts(
   // A problem that has only turned into another one is not resolved.
   const isReplaced = ({ source, subject }: Alert): boolean =>
     (source === 'machine' ? begun : current).some((other) => other.source === source && other.subject === subject);
+  const findRemaining = ({ subject }: Alert): Alert | undefined =>
+    lasting.find((other) => other.source === 'machine' && other.subject === subject);
   const excluded = new Set(current.flatMap((alert) => (isWatched(alert) ? [] : alert.subject)));
   return {
     begun: begun.filter(({ isConsequence }) => isConsequence !== true),
-    ended: unseen.filter(
-      (alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject),
-    ),
+    ended: unseen
+      .filter((alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject))
+      .map((alert) => ({ ...alert, ...omitUndefined({ remaining: findRemaining(alert)?.label }) })),
     unwatched: [...seen].flatMap(([id, alert]) => (isWatched(alert) || known.get(id)?.isUnwatched === true ? [] : alert)),
     reminders: isDue ? lasting : [],
     state: lasting.length === 0 ? { alerts } : { alerts, remindedAtMs: isDue ? nowMs : lastMs },

@@ -66,3 +66,13 @@ test('ends the problem when the guest is left to its update command', async () =
   await site.print('updates', '--refresh');
   assert.deepEqual(await listProblems(site), []);
 });
+
+test('says with the end of one problem that the same guest still needs repair', async () => {
+  const site = await FailingSite.create([{ pending: [fix] }], 'snapshot: keep', ['libexpat1=1.1']);
+  site.getSystem(110).apt.brokenRepositories.set('https://apt.example.org/', expiredKey);
+  await site.passNights(1);
+  site.getSystem(110).apt.brokenRepositories.clear();
+  await site.print('updates', '--refresh');
+  const { news, outcome } = site.nightly.messages.at(-1) ?? assert.fail('nothing was sent');
+  assert.equal(news ?? outcome, 'resolved: ct 110 (web0), broken repository; remaining: ct 110 (web0), needs repair');
+});
