@@ -89,7 +89,7 @@ test("a node's drain or reboot takes away its storages, and its guests wherever 
 
 test("a guest's upgrade takes away its storages, unless a step of its own waits for their clients", () => {
   const list = (...steps: readonly MachineStep[]) => listScope(getMachineTurnScope(buildTestMachinePlan({ steps }), cluster));
-  const upgrade = { kind: 'machines:upgrade', guest: { vmid: 103 } } as MachineStep;
+  const upgrade: MachineStep = { ...buildMachineStep('machines:upgrade'), guest: { kind: 'qemu', vmid: 103 } };
   assert.deepEqual([list(), list(buildMachineStep('machines:upgrade'))], [[], []]);
   assert.deepEqual([list(upgrade), list(upgrade, buildMachineStep('machines:quiet'))], [['103 on pve3', 'pbs'], ['103 on pve3']]);
 });

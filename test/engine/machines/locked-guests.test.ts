@@ -3,13 +3,15 @@ import { test } from 'node:test';
 import { describeLastingLock, findLockedGuest, waitForAnyUnlock, type LockedGuest } from '../../../src/engine/machines/locked-guests.ts';
 import type { MachinePatchStage } from '../../../src/engine/runtime.ts';
 import type { TaskFacts } from '../../../src/model/cluster/task.ts';
-import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest } from '../../builders/cluster.ts';
-import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
+import { buildMachineStep, buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { BackupSite, backupTask } from '../safety/backup-site.ts';
 
-const turn = buildTestMachinePlan({ node: 'web', steps: [{ kind: 'guests:upgrade', guest: { vmid: 101 }, usuallyS: 300 } as MachineStep] });
+const turn = buildTestMachinePlan({
+  node: 'web',
+  steps: [{ ...buildMachineStep('guests:upgrade'), guest: { kind: 'qemu', vmid: 101 }, usuallyS: 300 }],
+});
 const plainStage: MachinePatchStage = { name: 'guests', steps: {}, plan: () => Promise.resolve({ machines: [], skippedMachines: [] }) };
 const locked: LockedGuest = { turn, guest: guest(101), lock: 'backup', isInBackupJob: false, isStale: false, sinceMs: 0 };
 

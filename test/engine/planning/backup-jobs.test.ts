@@ -5,7 +5,7 @@ import type { Runtime } from '../../../src/engine/runtime.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { clusterState, config, guest } from '../../builders/cluster.ts';
-import { buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
+import { buildMachineStep, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
 
 const guests = [guest(101, { pool: 'shop' }), guest(102, { node: 'pve2' }), guest(103, { unknownGroups: ['pool'] })];
@@ -34,7 +34,7 @@ test('finds the guests of each job, including those whose pool is unknown', asyn
 });
 
 test("lists the jobs that a drain or a guest's upgrade could disturb", async () => {
-  const steps = [{ kind: 'guests:upgrade', guest: { vmid: 101 } } as MachineStep];
+  const steps: readonly MachineStep[] = [{ ...buildMachineStep('guests:upgrade'), guest: { kind: 'qemu', vmid: 101 } }];
   assert.deepEqual(await listAffected(), ['listed']);
   assert.deepEqual(await listAffected(buildTestPlan({ machines: [buildTestMachinePlan({ steps })] })), ['pool']);
 });

@@ -3,10 +3,9 @@ import { test } from 'node:test';
 import { findEndedWorkloads } from '../../../src/engine/planning/ended-workloads.ts';
 import type { Runtime } from '../../../src/engine/runtime.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
-import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { ShellError, type Host, type Shell } from '../../../src/ports/shell.ts';
 import { clusterState, config, guest } from '../../builders/cluster.ts';
-import { buildNodeStep, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
+import { buildMachineStep, buildNodeStep, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
 
 const cluster = clusterState({ guests: [guest(100, { kind: 'lxc' }), guest(101, { kind: 'lxc', name: 'apps' })] });
@@ -20,7 +19,7 @@ function createShell(...startedByHand: readonly string[]): Shell {
 }
 
 function planRestart(node: string, fields: object = {}): Partial<Plan> {
-  return { machines: [buildTestMachinePlan({ node, steps: [{ kind: 'guests:restart', ...fields } as MachineStep] })] };
+  return { machines: [buildTestMachinePlan({ node, steps: [{ ...buildMachineStep('guests:restart'), ...fields }] })] };
 }
 
 function find(plan: Partial<Plan>, shell = createShell('bot')): ReturnType<typeof findEndedWorkloads> {

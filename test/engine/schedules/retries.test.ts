@@ -4,10 +4,29 @@ import { addUnservedStart, listRetries, readCompletedMachines, settleUnservedSta
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { at, ScheduleSite } from './schedule-site.ts';
-import { approval, byTimer, cancelled, createSite, describeRetry, endTurn, finished, postponed, reason, threeWindows, type StoredRun } from './stored-runs.ts';
+import {
+  approval,
+  byTimer,
+  cancelled,
+  createSite,
+  describeRetry,
+  endTurn,
+  finished,
+  postponed,
+  reason,
+  threeWindows,
+  type StoredRun,
+} from './stored-runs.ts';
 
-const planNodes = (...nodes: readonly string[]): RunEvent => ({ type: 'plan.made', plan: buildTestPlan({ nodePlans: nodes.map((node) => buildTestNodePlan({ node })) }) });
-const patchByHand = (time: string, ...only: readonly string[]): StoredRun => [time, { only }, [planNodes(...only), ...only.map((node) => endTurn(node)), finished]];
+const planNodes = (...nodes: readonly string[]): RunEvent => ({
+  type: 'plan.made',
+  plan: buildTestPlan({ nodePlans: nodes.map((node) => buildTestNodePlan({ node })) }),
+});
+const patchByHand = (time: string, ...only: readonly string[]): StoredRun => [
+  time,
+  { only },
+  [planNodes(...only), ...only.map((node) => endTurn(node)), finished],
+];
 const halfDone: StoredRun = ['06:01', byTimer, [planNodes('pve1', 'pve2', 'pve3'), endTurn('pve3'), postponed]];
 const missedStart: RunEvent = { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: 'test', hasMissedStart: true };
 
@@ -36,7 +55,8 @@ const cases: readonly (readonly [string, readonly StoredRun[], string, string?])
   ['no run, and a start between the windows', [], '08:00', threeWindows.replace('sun 06:00\n', '[sun 06:00, sun 07:30]\n')],
 ];
 for (const [what, runs, expected, config] of cases)
-  test(`the retry of a start with ${what} is: ${expected}`, async () => assert.equal(await describeRetry(await createSite(runs, config)), expected));
+  test(`the retry of a start with ${what} is: ${expected}`, async () =>
+    assert.equal(await describeRetry(await createSite(runs, config)), expected));
 
 test('a retry that has begun no run leaves the same machines due', async () => {
   assert.equal(await describeRetry(await createSite([halfDone]), '08:00'), '10:00 without pve3');
@@ -53,7 +73,10 @@ for (const [what, events, expected] of [
     assert.deepEqual([await describeRetry(site), site.files.has('approved.json')], [expected, false]);
   });
 
-for (const [time, expected] of [['05:00', '08:00'], ['06:00', 'settled']] as const)
+for (const [time, expected] of [
+  ['05:00', '08:00'],
+  ['06:00', 'settled'],
+] as const)
   test(`after a damaged journal from ${time}, the retry is ${expected}`, async () => {
     const site = await createSite([]);
     site.damageJournal(await site.addJournal(time, byTimer, halfDone[2]));
@@ -82,10 +105,19 @@ test('an approval that was never used covers the retry', async () => {
 
 test('a queued retry is not listed again, and is dropped once its work is done', async () => {
   const site = await createSite([]);
-  const { ports: { store }, config } = site.runtime;
+  const {
+    ports: { store },
+    config,
+  } = site.runtime;
   const other = { name: 'other', dueAtMs: 0 };
-  const queue = { waiting: [other, { name: 'default', dueAtMs: 0, isRetry: true }], unserved: ['removed', 'default'].map((name) => ({ name, triedAtMs: at('06:00') })) } as const;
-  assert.deepEqual([await listRetries(store, config, queue), (await listRetries(store, config, { ...queue, waiting: [other] })).length], [[], 1]);
+  const queue = {
+    waiting: [other, { name: 'default', dueAtMs: 0, isRetry: true }],
+    unserved: ['removed', 'default'].map((name) => ({ name, triedAtMs: at('06:00') })),
+  } as const;
+  assert.deepEqual(
+    [await listRetries(store, config, queue), (await listRetries(store, config, { ...queue, waiting: [other] })).length],
+    [[], 1],
+  );
   await site.addJournal(...patchByHand('07:00'));
   assert.deepEqual((await site.clock.drive(settleUnservedStarts(store, config, queue))).waiting, [other]);
   for (const stored of [queue, { waiting: [] }]) assert.deepEqual(await readCompletedMachines(store, config, stored, 'default'), []);
@@ -93,5 +125,6 @@ test('a queued retry is not listed again, and is dropped once its work is done',
 
 test('a start outside the windows, or of a removed schedule, leaves nothing due', () => {
   const { config } = new ScheduleSite(threeWindows).runtime;
-  for (const name of ['default', 'removed']) assert.deepEqual(addUnservedStart({ waiting: [] }, { name, dueAtMs: at('07:30') }, config, 0), { waiting: [] });
+  for (const name of ['default', 'removed'])
+    assert.deepEqual(addUnservedStart({ waiting: [] }, { name, dueAtMs: at('07:30') }, config, 0), { waiting: [] });
 });

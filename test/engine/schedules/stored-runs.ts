@@ -27,7 +27,13 @@ export async function createSite(runs: readonly StoredRun[], config = threeWindo
 
 /** Returns `settled`, `waiting`, or the time of the retry with the machines that it leaves out. The approvals are settled too. */
 export async function describeRetry({ clock, runtime: { ports, config } }: ScheduleSite, triedAt = '06:00'): Promise<string> {
-  const queue = { waiting: [], unserved: [{ name: 'removed', triedAtMs: at('23:00') }, { name: 'default', triedAtMs: at(triedAt), firstTriedAtMs: at('06:00') }] };
+  const queue = {
+    waiting: [],
+    unserved: [
+      { name: 'removed', triedAtMs: at('23:00') },
+      { name: 'default', triedAtMs: at(triedAt), firstTriedAtMs: at('06:00') },
+    ],
+  };
   const [retry] = await listRetries(ports.store, config, queue);
   const completed = await readCompletedMachines(ports.store, config, queue, 'default');
   const { unserved = [] } = await clock.drive(settleUnservedStarts(ports.store, config, queue));
