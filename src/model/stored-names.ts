@@ -52,6 +52,7 @@ interface Layout {
 
 const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMessages: true } as const;
 const finding = { headline: true, evidence: true, advice: true } as const;
+const plainFinding = { headline: false, evidence: false, advice: false } as const;
 const pause = { ...finding, acceptable: finding } as const;
 const postRunCheck = { displacedGuests: true, unreachableNodes: true, uncheckedReason: true } as const;
 const skipReason = { remedy: true } as const;
@@ -99,8 +100,8 @@ const eventLayout = {
   change: temporaryChangeLayout,
   plan: planLayout,
   ...pause,
-  postponed: finding,
-  limit: { ...finding, stuckGuests: { method: true } },
+  postponed: plainFinding,
+  limit: { ...plainFinding, stuckGuests: { method: false } },
   findings: finding,
   accepted: finding,
   after: postRunCheck,
