@@ -24,6 +24,8 @@ export function runTestGroup(paths: readonly string[], durationsFile: string): v
       describe(`end of ${path}`, () => {
         before(() => {
           endLap(path);
+          // A simulated site sets its time zone for the whole process, and the next file must not inherit it.
+          process.env['TZ'] = 'UTC';
           if (path === paths.at(-1)) writeFileSync(durationsFile, JSON.stringify(secondsByPath));
         });
       });
