@@ -160,7 +160,9 @@ test('names the news in the subject of a result', async () => {
     'warning: new: ct 110 (wiki), copy not deleted',
   ]);
   site.problems = [buildProblem('copy')];
-  assert.deepEqual(await site.finish({ ...withTurn(), schedule: monthly }), ['info: resolved: ct 110 (wiki); outcome']);
+  assert.deepEqual(await site.finish({ ...withTurn(), schedule: monthly }), [
+    'info: resolved: ct 110 (wiki); remaining: ct 110 (wiki), copy not deleted; outcome',
+  ]);
   site.problems = [];
   assert.deepEqual(await site.finish(), ['info: resolved: ct 110 (wiki), copy not deleted']);
   site.problems = [buildProblem('copy')];
