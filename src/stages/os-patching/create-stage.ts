@@ -229,7 +229,7 @@ interface StageSpecifics {
   readonly steps?: StageSpecificPatchStepsByPhase;
   /** True if the stage can shut down the guests that need the machine for their storage. */
   readonly canStopGuests?: true;
-  /** True if other machines of the stage may mount its shares. One that restarted meanwhile would be blamed for missing them. */
+  /** True for a file server, which is patched alone: a client that restarts while its share is unavailable would fail verification. */
   readonly isFileServer?: boolean;
 }
 

@@ -61,7 +61,7 @@ test('a retry falls due in the next window, and covers every machine again after
 
 for (const [what, kind, isHeld, expected] of [
   ['a missed retry remembers its first attempt', { isRetry: true }, false, ['nodes 06:00-09:30']],
-  ['a missed start begins anew', {}, false, ['nodes 09:30-09:30']],
+  ['a missed start resets the time of the first attempt', {}, false, ['nodes 09:30-09:30']],
   ['a start that was missed during a hold is not due', {}, true, []],
 ] as const)
   test(what, async () => {
