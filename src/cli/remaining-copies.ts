@@ -6,6 +6,7 @@ import type { CliSession } from './session.ts';
 import { listOpenProblems } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { getGuestCliTool } from '../model/guests/guest.ts';
+import { pluralize } from '../model/text/format.ts';
 import { formatTitledBlock, wrapAdvice } from '../report/terminal/text-layout.ts';
 
 export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
@@ -21,6 +22,9 @@ export async function printRemainingCopies(session: CliSession, actions: CliActi
     ),
   ];
   if (lines.length > 0) session.print(lines.join('\n'));
+  // A folder whose disk is unplugged looks as if its backups had been deleted.
+  const missing = recorded.flatMap(listBackupRemovals).length - records.flatMap(listBackupRemovals).length;
+  if (missing > 0) session.printNotice(`proxroll: ${pluralize(missing, 'backup')} could not be found: deleted, or on an unplugged disk`);
 }
 
 /** The snapshots of a destroyed guest have gone with it. */

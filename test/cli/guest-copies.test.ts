@@ -208,7 +208,9 @@ test('changes stops listing a backup as soon as the user has deleted it', async 
   await run(works);
   assert.match((await program.calls(['changes'])).out, /pvesm free usb:/);
   world.backups.remove(listOwn()[0] ?? assert.fail('it was deleted'), 'deleted', 'user');
-  assert.equal((await program.calls(['changes'])).out.trim(), 'No temporary changes are in place.');
+  const { out, err } = await program.calls(['changes']);
+  assert.equal(out.trim(), 'No temporary changes are in place.');
+  assert.match(err, /1 backup could not be found/);
 });
 
 test('changes stops listing a snapshot as soon as the user has deleted it', async () => {
