@@ -65,6 +65,23 @@ expect: { run: finished, guests: { 111: { interruptions: 1, snapshots: 1 } } }
   assert.match(log, /\/mnt\/films is no longer mounted/);
 });
 
+for (const options of ['_netdev', 'nofail'])
+  test(`a client whose service fails without its share (${options}) is not rolled back`, async () => {
+    const log = await run(`
+world: lone-node
+due: []
+guests:
+  111: { kind: lxc, name: media, on: pve1, storage: local,
+         inside: { ${libc}, services: [nginx.service], update-command: { for: 5s, breaks: [nginx.service] }, ${fstab(options)} } }
+  112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], services: [smbd.service] } }
+config: { guests: { patch: { 111: { name: media, snapshot: true, update: update-media } } } }
+do: [{ when: guests/ct 111 (media)/upgrade done, person: kills-guest, guest: 112 }]
+expect: { run: finished, guests: { 111: { interruptions: 1, snapshots: 1 }, 112: { running: false, interruptions: 1 } } }
+`);
+    assert.doesNotMatch(log, /roll-back/);
+    assert.match(log, /check that the server of \/mnt\/films answers/);
+  });
+
 test('a file server under guests.patch is patched after its writer has finished', async () => {
   await run(`
 world: lone-node

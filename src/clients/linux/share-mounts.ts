@@ -8,7 +8,9 @@ export interface MountsAndShares {
   /** The result of the underlying query. */
   readonly paths: readonly string[];
   readonly servers: readonly ServerAddress[];
-  /** The mount points of the shares that are mounted at boot, but without which the boot goes on. */
+  /** The mount points of the shares that are mounted at boot. */
+  readonly bootShares: readonly string[];
+  /** Those of them without which the boot goes on. */
   readonly nofailShares: readonly string[];
 }
 
@@ -24,8 +26,14 @@ function addShares(query: Query<readonly string[]>): Query<MountsAndShares> {
         const [source = '', path = '', type = '', options = ''] = line.trim().split(/\s+/);
         return source.startsWith('#') ? [] : [{ source, path, type, options: options.split(',') }];
       });
-      const nofailShares = entries.filter(isNofailShare).map(({ path }) => path.replace(/(?<=.)\/$/, ''));
-      return { paths, servers: entries.flatMap((entry) => findServer(entry) ?? []), nofailShares };
+      const bootShares = entries.filter(isBootShare);
+      const getPath = ({ path }: Entry): string => path.replace(/(?<=.)\/$/, '');
+      return {
+        paths,
+        servers: entries.flatMap((entry) => findServer(entry) ?? []),
+        bootShares: bootShares.map(getPath),
+        nofailShares: bootShares.filter(({ options }) => options.includes('nofail')).map(getPath),
+      };
     },
   };
 }
@@ -38,9 +46,9 @@ interface Entry {
   readonly options: readonly string[];
 }
 
-function isNofailShare({ type, options }: Entry): boolean {
+function isBootShare({ type, options }: Entry): boolean {
   const isOnDemand = options.includes('noauto') || options.includes('x-systemd.automount');
-  return /^(nfs4?|cifs|smb3|ceph)$/.test(type) && options.includes('nofail') && !isOnDemand;
+  return /^(nfs4?|cifs|smb3|ceph)$/.test(type) && !isOnDemand;
 }
 
 /** The kernel adds the option `addr`, which also identifies a server whose name only the client can resolve. */

@@ -80,8 +80,8 @@ binary bind bind-mount bios bits blk block block-size blocked blocker blocking-h
 bluestore_bluefs_oversized bluestore_disk_size_mismatch bluestore_free_fragmentation bluestore_legacy_statfs
 bluestore_no_compression bluestore_no_per_pg_omap bluestore_no_per_pool_omap bluestore_slow_op_alert bmessage bold bond bookworm
 boolean boot boot-facts boot-loader boot-partitions boot-space bootable bootable.known bootable.value bootablekernels
-bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootstrap borrowed both boundary boundby bpo
-bpo12 break breaks brick bricks bridge bridges briefly bring bringing brings broader broke broken broken-repository
+bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootshares bootstrap borrowed both boundary
+boundby bpo bpo12 break breaks brick bricks bridge bridges briefly bring bringing brings broader broke broken broken-repository
 brokenrepositories bs btime btrfs btrfs-complete btrfs-error-free bug build buildkernelfacts buildrestoreoptions builds built
 built-in bullseye bundle bus busctl buster busy but by byte byte-order bytes c c.utf-8 c_min ca cabling cacert cache cakey
 calendar calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried

@@ -21,6 +21,7 @@ test('reads the servers and the nofail shares of an fstab, without its passwords
       { host: '2001:db8::5', port: 2049 },
       { host: '192.0.2.5', port: 2049 },
     ],
+    bootShares: ['/mnt/films', '/mnt/docs', '/mnt/ceph'],
     nofailShares: ['/mnt/films', '/mnt/ceph'],
   });
 });

@@ -2,7 +2,7 @@
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { assessMachineDowntime } from '../../../gates/disruption.ts';
-import { pluralize } from '../../../model/text/format.ts';
+import { formatShortList, pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -104,23 +104,33 @@ type OnDifference = (step: MachineStep, verdict: HealthVerdict, context: RunCont
 const concludeTurn: OnDifference = (step, verdict, context) =>
   (verdict.result === 'doubtful' ? recordDoubt : failTurn)(step, verdict, context);
 
+/** The administrator may take the update back, and the next run must not repeat it then. */
+async function rejectUpdateIfTakenBack(step: MachineStep, context: RunContext): Promise<void> {
+  if (!hasMachineUndoStarted(step.node, context)) await rejectVersionsOfFailedUpgrade(step, context, true);
+}
+
 const recordDoubt: OnDifference = async (step, { evidence }, context) => {
   const { node, guest } = step;
-  // The administrator may take the update back, and the next run must not repeat it then.
-  if (!hasMachineUndoStarted(node, context)) await rejectVersionsOfFailedUpgrade(step, context, true);
+  await rejectUpdateIfTakenBack(step, context);
   const headline = `it may not work as it did before: ${evidence.join('; ')}`;
   if (findDoubt(node, context.state()) === undefined)
     await context.record({ type: 'warned', subject: node, headline, advice: formatDoubtAdvice(`${guest?.vmid ?? node}`), isDoubt: true });
   return { yes: true, detail: 'doubtful' };
 };
 
-const failTurn: OnDifference = (step, verdict, context) => {
+/** `check.blocked` does not blame the update, so it causes no rollback. */
+const failTurn: OnDifference = async (step, verdict, context) => {
   const code = verdict.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
   const reason = describeRegression(step, verdict.evidence.join('; '));
-  if (verdict.settling.endedBy !== 'deadline') return Promise.reject(new PauseError(code, reason));
+  if (verdict.lostShares.length > 0) {
+    await rejectUpdateIfTakenBack(step, context);
+    const advice = `check that the server of ${formatShortList(verdict.lostShares)} answers, and restart ${step.node}; otherwise ${reason.advice}`;
+    throw new PauseError('check.blocked', { ...reason, advice });
+  }
+  if (verdict.settling.endedBy !== 'deadline') throw new PauseError(code, reason);
   const evidence = `${reason.evidence}; it was still starting after ${context.runtime.config.deadlines.rejoin} min`;
   const advice = `if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}`;
-  return Promise.reject(new PauseError(code, { ...reason, evidence, advice }));
+  throw new PauseError(code, { ...reason, evidence, advice });
 };
 
 /**

@@ -22,6 +22,8 @@ export interface HealthComparison {
   readonly doubts: readonly string[];
   /** What has ended, but was transient or had been started by hand. */
   readonly notAutostarted: readonly string[];
+  /** The mount points of missing network shares. An outage of their server would explain any of the damage. */
+  readonly lostShares: readonly string[];
   readonly workloads: readonly JudgedWorkload[];
   readonly samples: readonly WatchSample[];
 }
@@ -62,6 +64,7 @@ export function compareHealth(before: MachineHealthBaseline, now: MachineObserva
     beyondRollback: select('beyond-rollback'),
     doubts: select('doubtful'),
     notAutostarted: select('harmless'),
+    lostShares: (before['bootShares'] ?? []).filter((path) => lists['mounts']?.includes(path) === false),
     workloads,
     samples: [...workloads.flatMap(toSample), ...ports.map((port) => ({ label: `port ${port}`, isUp: isPortOpen(port), restarts: 0 }))],
   };

@@ -71,6 +71,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   // Process 1 is systemd, which listens on behalf of socket units.
   const socketPorts = listeners.flatMap(({ place, pids }) => (pids?.includes(1) === true ? place : []));
   const bootMounts = ['/', ...(fstab.known ? fstab.value.paths : [])];
+  const bootShares = mounts.filter((path) => fstab.known && fstab.value.bootShares.includes(path));
   const nofailShares = mounts.filter((path) => fstab.known && fstab.value.nofailShares.includes(path));
   const resolvedName = findResolvedName(names, lookups);
   return {
@@ -85,6 +86,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
       ...permanent.flatMap(({ kind, name }) => (kind === 'container' ? buildAutostartKey('containers', name) : [])),
     ],
     unattributedPorts: listUnattributedPorts(listeners, processes),
+    ...(bootShares.length === 0 ? {} : { bootShares }),
     ...(nofailShares.length === 0 ? {} : { nofailShares }),
     ...(resolvedName === undefined ? {} : { resolves: [resolvedName] }),
   };

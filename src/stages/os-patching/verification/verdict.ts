@@ -33,6 +33,7 @@ export interface HealthVerdict {
   readonly evidence: readonly string[];
   /** The damage that a rollback could repair, in words that do not depend on the moment at which a crashing service was seen. */
   readonly regressions: readonly string[];
+  readonly lostShares: HealthComparison['lostShares'];
   readonly settling: Settling;
   readonly crashes: CrashHistories;
 }
@@ -68,6 +69,7 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
     result,
     evidence,
     regressions,
+    lostShares: comparison.lostShares,
     settling,
     crashes,
   });

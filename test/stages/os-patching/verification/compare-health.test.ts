@@ -10,7 +10,7 @@ function compare(...args: Parameters<typeof compareHealth>) {
   return texts;
 }
 
-const nothing = { regressions: [], beyondRollback: [], doubts: [], notAutostarted: [] };
+const nothing = { regressions: [], beyondRollback: [], doubts: [], notAutostarted: [], lostShares: [] };
 
 test('reports missing items and unreadable lists, but not new items', () => {
   const lists = {
@@ -50,4 +50,11 @@ test('does not count an item that was started by hand as a regression', () => {
         'mnt-usb.mount has failed',
       ],
     });
+});
+
+test('lists a share as lost only if the mounts can be read and lack it', () => {
+  const before = { mounts: ['/films', '/docs', '/srv'], bootShares: ['/films', '/docs'] };
+  const workloads = buildReading();
+  assert.deepEqual(compare(before, { lists: { mounts: ['/docs'] }, workloads }).lostShares, ['/films']);
+  assert.deepEqual(compare(before, { lists: {}, workloads }).lostShares, []);
 });
