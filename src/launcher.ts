@@ -9,13 +9,17 @@ import { runBundle, compileBundle } from './adapters/process/code-cache.ts';
 /** The build defines this constant. */
 declare const __PROXROLL_VERSION__: string;
 
+/** V8 prints a warning for a flag that it does not know, and this one is gone after Node.js 20. */
+const delayOptimization = (budget: number): readonly string[] =>
+  Number.parseInt(process.versions.node, 10) <= 20 ? [`--interrupt-budget=${budget}`] : [];
+
 /**
  * The services leave the memory to the guests: only very hot code, such as the search for a plan, is compiled to machine code, and garbage
- * is collected after 2 MiB instead of 8. NODE_OPTIONS does not allow these flags. V8 prints a warning for one that it does not know.
+ * is collected after 2 MiB instead of 8. NODE_OPTIONS does not allow these flags.
  */
-const serviceFlags = ['--optimize-for-size', '--no-sparkplug', '--interrupt-budget=2000000', '--incremental-marking-hard-trigger=25'];
+const serviceFlags = ['--optimize-for-size', '--no-sparkplug', ...delayOptimization(2_000_000), '--incremental-marking-hard-trigger=25'];
 /** A rehearsal also runs beside the guests, but must be fast. Most of its code is done before machine code would have paid off. */
-const rehearsalFlags = ['--heap-growing-percent=30', '--interrupt-budget=1000000'];
+const rehearsalFlags = ['--heap-growing-percent=30', ...delayOptimization(1_000_000)];
 
 /** Node.js exits with this code if a module's top-level `await` never settles. */
 const unsettledExitCode = 13;
