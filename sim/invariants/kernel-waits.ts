@@ -19,7 +19,9 @@ export function checkKernelWaitsKept(history: RunHistory): string | undefined {
     const atMs = facts[index]?.atMs ?? 0;
     const config = getConfigAt(history, atMs);
     const isUnattended = began.trigger === 'timer' && (config.timer === 'any-plan' || admission.approvals.length === 0);
-    if (isSeriesPackage(name) && isUnattended && atMs - getStartMs(history) < config.new_kernel_series_days * dayMs)
+    // Whoever has installed a kernel of the series has already decided for it.
+    const isNewSeries = isSeriesPackage(name) && !`proxmox-kernel-${world.findNode(node)?.spec.kernel ?? ''}`.startsWith(`${name}.`);
+    if (isNewSeries && isUnattended && atMs - getStartMs(history) < config.new_kernel_series_days * dayMs)
       return `the timer installed ${name} on ${node} less than ${config.new_kernel_series_days} days after it appeared`;
     const [kernel, lead] = [getKernelOfPackage(name), world.findNode(config.lead_node)];
     if (kernel === undefined || lead === undefined || lead.name === node || world.findNode(node) === undefined) return undefined;
