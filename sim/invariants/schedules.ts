@@ -136,7 +136,11 @@ function continuesPausedPlan(run: string, journal: Run): boolean {
   const done = journal
     .slice(approved, start)
     .flatMap(({ run: other, event }) =>
-      other === journal[approved]?.run && event.type === 'node.done' && event.packages > 0 ? event.node : [],
+      other === journal[approved]?.run &&
+      event.type === 'node.done' &&
+      (event.packages > 0 || event.rebooted || event.ranUpdateCommand === true)
+        ? event.node
+        : [],
     );
   const plans = journal.flatMap((entry) => (entry.run === run && entry.event.type === 'plan.made' ? entry.event.plan : []));
   return plans.every(({ nodePlans, machines = [] }) => nodePlans.length === 0 && machines.every(({ node }) => !done.includes(node)));
