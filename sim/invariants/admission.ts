@@ -8,7 +8,7 @@ import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { findUnapprovedChange } from './approved-plan.ts';
 import { findDroppedProtection } from './approved-protections.ts';
 import { findOmittedApprovedVersion } from './approved-versions.ts';
-import { getConfigAt, listApprovalsOfRun, type RunHistory } from './history.ts';
+import { getConfigAt, isAdmittedAsTimerRun, listApprovalsOfRun, type RunHistory } from './history.ts';
 
 export function checkAdmittedBeforeChanges(history: RunHistory): string | undefined {
   return (
@@ -31,7 +31,7 @@ function findStepBeforeAdmission(history: RunHistory): string | undefined {
     if (event.type === 'run.began') {
       plan = undefined;
       // Only an operator starts a rollback.
-      isTimer = admission.isTimer && event.rollback === undefined;
+      isTimer = isAdmittedAsTimerRun(history, atMs) && event.rollback === undefined;
       if (isTimer && holdText !== undefined && isHoldActive(holdText, wallMs)) return 'the timer started a run during a cluster hold';
     }
     if (event.type === 'plan.made') plan = event.plan;

@@ -4,7 +4,14 @@ import { getFaultEffect, type WorldLogEntry } from '../world/events.ts';
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { describeCommand } from './disruptions.ts';
 import { isGuestArrival } from './guests.ts';
-import { listApprovalsOfRun, getConfigAt, happenedJustBefore, listPackagesChangedBy, type RunHistory } from './history.ts';
+import {
+  listApprovalsOfRun,
+  getConfigAt,
+  happenedJustBefore,
+  isAdmittedAsTimerRun,
+  listPackagesChangedBy,
+  type RunHistory,
+} from './history.ts';
 
 /** Returns the plans that the run may execute at a time, or `undefined` if it is free to plan again. */
 export function findBindingPlans(history: RunHistory, atMs: number): readonly Plan[] | undefined {
@@ -24,7 +31,8 @@ export function findBindingPlans(history: RunHistory, atMs: number): readonly Pl
   const isSpent = past
     .slice(before[0]?.journalLength ?? began, began)
     .some(({ event }) => event.type === 'run.began' && event.rollback !== undefined);
-  if ((admission.isConfirmed && !isSpent) || (admission.isTimer && needsApproval)) return [...before.map(({ plan }) => plan), ...during];
+  if ((admission.isConfirmed && !isSpent) || (isAdmittedAsTimerRun(history, past[began].atMs) && needsApproval))
+    return [...before.map(({ plan }) => plan), ...during];
   if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
   // An operator's run that is bound to no plan may revise its own until the timer takes it over.
   const run = past.slice(began);

@@ -45,6 +45,8 @@ export interface AgentProcessStart {
   endedAtMs?: number;
   /** True if the timer started the process although a run may have been unfinished. */
   readonly isStartedByTimer: boolean;
+  /** True if the operator typed `proxroll run` in a scenario whose runs the timer starts otherwise. */
+  readonly replacesTimer?: boolean;
   /** The ids that the operator passed with `--accept`. */
   readonly accept?: readonly string[] | undefined;
   /** The schedule whose start the process has refused. */
@@ -219,4 +221,9 @@ export function listPackagesChangedBy({ at, machine }: TimedWorldCommand, facts:
 export function listAcceptedInRun({ journal, processes }: RunHistory, untilMs: number): readonly string[] {
   const beganMs = journal.filter(({ event, atMs }) => event.type === 'run.began' && atMs <= untilMs).at(-1)?.atMs ?? 0;
   return processes.flatMap(({ atMs, endedAtMs = Infinity, accept = [] }) => (atMs <= untilMs && endedAtMs >= beganMs ? accept : []));
+}
+
+/** Returns true if the rules of the timer apply to a run that began at this time. */
+export function isAdmittedAsTimerRun({ admission, processes }: Pick<RunHistory, 'admission' | 'processes'>, atMs: number): boolean {
+  return admission.isTimer && processes.filter((process) => process.atMs <= atMs).at(-1)?.replacesTimer !== true;
 }

@@ -155,6 +155,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   /** The last pause of each run. */
   const pauses = new Map<string | undefined, ScenarioEnding>();
   let isTimerNext = false;
+  /** The timer accepts no finding, so after its run has ended early, the operator starts the next one by hand. */
+  let replacesTimer = false;
   let resumeAttempts = 0;
   let hasGivenUp = false;
   let lateFailure: 'none' | 'pending' | 'repaired' = 'none';
@@ -275,9 +277,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       if (timer === undefined && !hasUnfinishedRun()) agent.disk.files.delete(wakeTimePath);
       stop = new AbortController();
       away = false;
-      const process: AgentProcessStart = { atMs: clock.now(), isStartedByTimer: isTimerNext, accept, config };
+      const process: AgentProcessStart = { atMs: clock.now(), isStartedByTimer: isTimerNext, replacesTimer, accept, config };
       processes.push(process);
-      const { only, approved, trigger, drain, schedule } = scenario;
+      const { only, approved, drain, schedule } = scenario;
+      const trigger = replacesTimer ? 'operator' : scenario.trigger;
+      replacesTimer = false;
       // The operator repeats the targets until a run has begun. `proxroll resume` and the timer do not repeat them.
       // Each approval is for a plan with the same targets.
       const targets =
@@ -436,6 +440,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     if (decision === 'start-over' && cancellation === undefined) isStartingOver = true;
     if (lateFailure === 'pending') lateFailure = 'repaired';
     const action = typeof decision === 'object' && cancellation === undefined ? decision : undefined;
+    replacesTimer = action?.kind === 'accepts' && scenario.trigger === 'timer' && journal.at(-1)?.event.type === 'run.abandoned';
     const perform = (chosen: OperatorAction): void => injectFault(context, operatorFaults.acts(chosen));
     if ((isStartingOver || cancellation !== undefined) && hasUnfinishedRun()) perform({ kind: 'abandons' });
     else if (drainedNode !== undefined && action?.kind === 'accepts') perform({ kind: 'undrains', node: drainedNode, ids: action.ids });
