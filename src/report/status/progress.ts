@@ -51,10 +51,15 @@ export function computeRunProgress(
     return aptProgress === undefined ? [] : [{ machine: step.node, ...aptProgress }];
   });
   const end = last === undefined ? undefined : estimateMachineEndTimes(state, rows, nowMs, earlierRuns).get(last.node);
+  // Rows get their stage from the plan, which is made after the refresh.
+  const isMixed =
+    state.plan === undefined
+      ? [...state.steps.values()].some(({ step }) => isMachineStep(step))
+      : rows.some(({ stage }) => stage !== undefined);
   return {
     nodesDone: rows.filter((row) => row.status === 'done').length,
     nodes: rows.length,
-    ...(rows.some(({ stage }) => stage !== undefined) ? { mixed: true } : {}),
+    ...(isMixed ? { mixed: true } : {}),
     stepsDone: sum((row) => row.stepsDone),
     steps: sum((row) => row.steps.length),
     guestsMoved: sum((row) => row.guestsMoved),
