@@ -31,7 +31,7 @@ export interface SimAgentOptions<T> {
   /** Decides whether a normal exit is final. If it is not, the agent waits to be started again. */
   readonly isOver?: (value: T) => boolean;
   /** Called when a process exits or is killed. */
-  readonly onEnd?: () => void;
+  readonly onEnd?: (how: 'exited' | 'killed') => void;
   /** The agent restarts this long after its own node has booted. */
   readonly startsAfterBootMs?: number;
 }
@@ -96,7 +96,7 @@ export class SimAgent<T> {
       if (this.#instance !== instance) return;
       this.#instance = undefined;
       store.kill();
-      this.#options.onEnd?.();
+      this.#options.onEnd?.('exited');
       action();
     };
     main(ports, this.starts).then(
@@ -114,7 +114,7 @@ export class SimAgent<T> {
     this.#instance = undefined;
     instance?.shell.kill();
     instance?.store.kill();
-    if (instance !== undefined) this.#options.onEnd?.();
+    if (instance !== undefined) this.#options.onEnd?.('killed');
   }
 
   /** Kills the current process and prevents any restart. */

@@ -311,9 +311,11 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       away = ending.kind === 'leaving';
       return away ? await new Promise<never>(() => undefined) : ending;
     },
-    onEnd: () => {
+    onEnd: (how) => {
       const last = processes.at(-1);
-      if (last !== undefined) last.endedAtMs ??= clock.now();
+      if (last === undefined || last.endedAtMs !== undefined) return;
+      last.endedAtMs = clock.now();
+      last.wasKilled = how === 'killed' && world.node(scenario.ownNode).alive;
     },
     isOver: (ending) => {
       const policy = options.resumePolicy;
