@@ -116,8 +116,17 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
     !facts.some(({ event }) => getFaultEffect(event, 'sets-crs') !== undefined)
   )
     return 'automatic HA rebalancing is still disabled';
+  // An overlapping run is judged in its own history.
+  const isClosedByOtherRun = (store: string, { name }: SimNode): boolean => {
+    const last = world.log.entries
+      .filter(({ event }) => event.type === 'door' && event.machine === name && event.door === `datastore ${store}`)
+      .at(-1);
+    return last !== undefined && facts[last.index]?.event.type === 'hidden';
+  };
   const closed = world.allMachines.find((machine) =>
-    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, { world, journal, facts }, reported)),
+    listClosedDatastores(machine).some(
+      (store) => !isClosedByOtherRun(store, machine) && !isReportedAsClosed(store, machine, { world, journal, facts }, reported),
+    ),
   );
   if (closed !== undefined) return `datastores of ${closed.name} are still offline`;
   // A guest that is off starts Samba when it boots.
