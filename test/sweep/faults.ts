@@ -202,6 +202,8 @@ function findProblems(
       ? one.code === 'window.closed'
       : (harms === 'peer' || harms === 'power') && /^kernel \S+ has failed/.test(one.headline ?? ''));
   if (days !== undefined && mayStayPaused(ending)) return due.filter((text) => !text.startsWith('run: the outcome is paused'));
+  // A person's pause also holds up the other schedules.
+  if (days !== undefined && title === 'paused' && ending.kind === 'paused' && ending.code === 'asked') return broken;
   // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
   if (expect.run === 'finished' && actions.length === 0 && !stayDown)
     return earlierEndings.length === 0 ? due : due.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
