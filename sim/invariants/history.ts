@@ -53,8 +53,6 @@ export interface AgentProcessStart {
   refusedSchedule?: string;
   /** True if the process ended with an error, which the service reports. */
   hasFailed?: boolean;
-  /** True if the process was killed on a running node, which its unit reports. */
-  wasKilled?: boolean;
   /** The schedules whose starts it has reported as missed or held up. */
   missedSchedules?: readonly string[];
   /** The configuration file as the process read it, with the settings of its run's schedule as top-level keys. */

@@ -88,12 +88,10 @@ function findLostStart(runs: readonly Run[], history: RunHistory): string | unde
     const last = journal.filter((entry) => entry.atMs <= atMs && entry.event.type.startsWith('run.')).at(-1);
     return last?.event.type === 'run.began' || last?.event.type === 'run.resumed';
   };
-  // After an error or a kill, the next process that works must run the start or report it.
+  // After an error, the next process that works must run the start or report it.
   const hasOnlyFailedSince = (atMs: number): boolean => {
     const later = processes.filter((process) => process.atMs >= atMs);
-    return (
-      (later[0]?.atMs ?? Infinity) < atMs + 1_000 && later.every(({ hasFailed, wasKilled }) => hasFailed === true || wasKilled === true)
-    );
+    return (later[0]?.atMs ?? Infinity) < atMs + 1_000 && later.every(({ hasFailed }) => hasFailed === true);
   };
   const lost = timerStarts.find(
     ({ schedule, atMs, hasFired }) =>

@@ -313,9 +313,8 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     },
     onEnd: (how) => {
       const last = processes.at(-1);
-      if (last === undefined || last.endedAtMs !== undefined) return;
-      last.endedAtMs = clock.now();
-      last.wasKilled = how === 'killed' && world.node(scenario.ownNode).alive;
+      if (last !== undefined) last.endedAtMs ??= clock.now();
+      if (how === 'killed' && world.node(scenario.ownNode).alive) timer?.onServiceKill().catch(failScenario);
     },
     isOver: (ending) => {
       const policy = options.resumePolicy;

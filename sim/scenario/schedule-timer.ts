@@ -5,6 +5,8 @@ import type { SimAgent } from '../runtime/agent.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
 import type { World } from '../world/world.ts';
 import type { ScheduledTimerStart } from '../invariants/history.ts';
+import { checkStartRetryLimit } from '../../src/engine/schedules/interrupted-start.ts';
+import { readScheduleQueue } from '../../src/engine/schedules/queue.ts';
 
 export interface ScheduleTimerOptions {
   readonly world: World;
@@ -63,6 +65,15 @@ export class ScheduleTimer {
     const wakeAtMs = Number(agent.disk.files.get(wakeTimePath)) * 1000;
     this.#wakeAtMs = wakeAtMs > world.timers.now() + agent.clockAheadMs ? wakeAtMs : Infinity;
     if (agent.disk.files.delete(markerPath)) this.#startQueueTimer();
+  }
+
+  /** After a kill, `ExecStopPost=` also repeats a start whose run had not begun. */
+  async onServiceKill(): Promise<void> {
+    const { disk } = this.#options.agent;
+    if (disk.files.has('unfinished')) return;
+    const { starting } = await readScheduleQueue(disk.open());
+    if (starting !== undefined && checkStartRetryLimit(starting) === undefined) disk.files.set(markerPath, '');
+    this.onServiceEnd();
   }
 
   /** Does what `proxroll-schedule.service` does after a boot, or when the configuration is saved. */
