@@ -151,6 +151,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
+      !isReportedAsLostAtCancellation(guest, journal) &&
       !isKeptStoppedAndReported(guest, journal) &&
       !isReportedAsUnstartable(guest, world, journal),
   );
@@ -199,6 +200,17 @@ function isKeptStoppedAndReported({ vmid }: SimGuest, journal: RunHistory['journ
   const own = open.get(vmid);
   const server = [...open.values()].find(({ title }) => title === own?.onBehalfOf);
   return (own?.rollbackTo ?? server?.rollbackTo ?? server?.askedAtMs) !== undefined;
+}
+
+/** A guest that is lost in a move needs a person, so a cancelled run must name it. */
+function isReportedAsLostAtCancellation({ title }: SimGuest, journal: RunHistory['journal']): boolean {
+  return journal.some(
+    ({ event }) =>
+      event.type === 'run.abandoned' &&
+      event.unhealthy?.some(
+        ({ subject, problem }) => subject.startsWith(`${title} (`) && problem.includes('its move was not completed'),
+      ) === true,
+  );
 }
 
 /** Returns whether the journal warns about a lock that somebody else left on the guest, which only an operator may remove. */

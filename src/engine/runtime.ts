@@ -334,8 +334,8 @@ export interface NodePatchStage {
   recordHaActivity(context: RunContext, awaitsReturn?: boolean): Promise<void>;
   /** Estimates how long a node's turn in this plan takes, from the steps of these runs. */
   estimateTurn(node: string, plan: Plan, runs: readonly RunState[]): readonly PatchDurationEstimate[];
-  /** Lists the guests that the HA manager has given up, when a run is cancelled. */
-  listFailedHaGuests(context: RunContext): Promise<readonly HealthProblem[]>;
+  /** Lists the guests that a move or HA maintenance has left down, when a run is cancelled. */
+  listLostGuests(context: RunContext): Promise<readonly HealthProblem[]>;
   /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */
   readVotes(context: RunContext): Promise<QuorumVotes | undefined>;
   /** Returns the steps that revert these temporary changes, in execution order. */

@@ -58,7 +58,7 @@ export async function checkHealthAfterCancellation(context: RunContext): Promise
     context,
   );
   await warnOfEndedWorkloads(context);
-  return [...(await context.runtime.stages.nodes.listFailedHaGuests(context)), ...unresponsive];
+  return [...(await context.runtime.stages.nodes.listLostGuests(context)), ...unresponsive];
 }
 
 function listTargets(context: RunContext): readonly RecoveryProbeTarget[] {

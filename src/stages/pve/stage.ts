@@ -18,7 +18,7 @@ import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
 import { deferRebootBlockers } from './checks/rollback-checks.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
-import { listFailedHaGuests } from './rollout/failed-ha-guests.ts';
+import { listLostGuests } from './rollout/lost-guests.ts';
 import { listFinalNodeProblems } from './steps/patched-nodes.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
@@ -62,7 +62,7 @@ export const pveStage: NodePatchStage = {
   readFinalGuestState: verifyGuestsAfterRun,
   listFinalNodeProblems,
   deleteDownloads: pruneNodeDownloads,
-  listFailedHaGuests,
+  listLostGuests,
   recordHaActivity,
   watchHeldConsumers,
   estimateTurn: estimateNodeTurn,

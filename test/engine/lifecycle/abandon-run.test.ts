@@ -161,7 +161,7 @@ test('reports unfinished steps, remaining work, damaged guests and unhealthy nod
     { subject: 'pve2', problem: 'a link is down' },
   ];
   const harness = await EngineHarness.create({
-    nodes: { listFailedHaGuests: async () => [guest], listFinalNodeProblems: async () => [node] },
+    nodes: { listLostGuests: async () => [guest], listFinalNodeProblems: async () => [node] },
   });
   await harness.startStep(await harness.planStep({ readPartialResult: async () => ({ effect: 'none' }) }));
   await harness.record({ type: 'node.done', node: 'pve3', packages: 1, rebooted: false, left: ['a reboot is due'] });

@@ -1,0 +1,50 @@
+/**
+ * Finds the guests that HA maintenance, or a move with `return_guests: false`, has left down. They have no temporary change, so a cancelled
+ * run would not list them otherwise.
+ */
+import { tryQuery } from '../../../clients/core/query.ts';
+import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { formatGuestTitle, getGuestCliTool, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
+import type { HealthProblem } from '../../../model/run/health.ts';
+import { refreshClusterState } from '../discovery/refresh.ts';
+
+export async function listLostGuests(context: RunContext): Promise<readonly HealthProblem[]> {
+  const state = context.state();
+  const hasUsedMaintenance = [...state.steps.values()].some(({ step }) => step.kind === 'maintenance-on');
+  const movingVmids = listActiveGuestMoves(state)
+    .map(({ vmid }) => vmid)
+    .filter((vmid) => !state.temporaryChanges.some((change) => 'vmid' in change && change.vmid === vmid));
+  if (!hasUsedMaintenance && movingVmids.length === 0) return [];
+  try {
+    const { guests, cluster } = await refreshClusterState(context);
+    const failedInHa = guests
+      .filter(({ ha }) => ha?.crmState === 'error' && ha.requested === 'started')
+      .filter((guest) => cluster.earlierHaErrors?.includes(getHaServiceId(guest)) !== true);
+    const moving = guests.filter((guest) => movingVmids.includes(guest.vmid) && !failedInHa.includes(guest));
+    return [
+      ...failedInHa.map((guest) => ({
+        subject: formatGuestTitle(guest),
+        problem: `the HA manager has stopped trying to start it on ${guest.node}; next: proxroll check`,
+      })),
+      ...(await Promise.all(moving.map((guest) => checkMovedGuest(guest, context)))).flat(),
+    ];
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    const what = movingVmids.length === 0 ? 'HA guests' : 'moved guests';
+    return [{ subject: 'cluster', problem: `the ${what} could not be checked (${error.message}); next: proxroll check` }];
+  }
+}
+
+/** Asks the guest's node, because the cluster's list may still show the status from before the move. */
+async function checkMovedGuest(guest: GuestFacts, context: RunContext): Promise<readonly HealthProblem[]> {
+  const status = await tryQuery(getHostShell(context, guest.node), guestStatusQuery(guest));
+  const subject = formatGuestTitle(guest);
+  if (!status.known || status.value.kind === 'not-here')
+    return [{ subject, problem: 'its move was not completed, and its state is unknown; next: check that it runs' }];
+  if (status.value.status.kind !== 'stopped') return [];
+  const start = `on ${guest.node}: ${getGuestCliTool(guest.kind)} start ${guest.vmid}`;
+  return [{ subject, problem: `it is not running, because its move was not completed; next: once no task is running for it, ${start}` }];
+}
