@@ -19,7 +19,7 @@ export function checkKernelWaitsKept(history: RunHistory): string | undefined {
     const atMs = facts[index]?.atMs ?? 0;
     const config = getConfigAt(history, atMs);
     const isUnattended = began.trigger === 'timer' && (config.timer === 'any-plan' || admission.approvals.length === 0);
-    // Whoever has installed a kernel of the series has already decided for it.
+    // The wait does not apply to a node that already runs this series.
     const isNewSeries = isSeriesPackage(name) && !`proxmox-kernel-${world.findNode(node)?.spec.kernel ?? ''}`.startsWith(`${name}.`);
     if (isNewSeries && isUnattended && atMs - getStartMs(history) < config.new_kernel_series_days * dayMs)
       return `the timer installed ${name} on ${node} less than ${config.new_kernel_series_days} days after it appeared`;
