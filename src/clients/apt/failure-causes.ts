@@ -77,9 +77,19 @@ function findScriptCauses(output: readonly string[]): readonly string[] {
     return causes.map((cause) => (cause.includes('/') ? cause : `${cause}, writing ${image}`));
   if (causes.length > 0) return causes;
   // invoke-rc.d prints the status of a failed service. Without log lines, that ends with an indented field such as `CPU: 99ms`.
-  const failedJob = output.flatMap((line) => /^Job for (\S+ failed[^.]*)/.exec(line)?.[1] ?? []).at(-1);
+  const failedJob = findFailedServiceJob(output);
   const endsWithField = output.filter(isInformativeLogLine).at(-1)?.startsWith(' ') === true;
   return failedJob !== undefined && endsWithField ? [failedJob] : getLastInformativeLines(output, 1);
+}
+
+/** The message of systemctl says more than that of invoke-rc.d, but is sometimes missing from the unit's journal. */
+function findFailedServiceJob(output: readonly string[]): string | undefined {
+  const jobs = output.flatMap((line) => /^Job for (\S+ failed[^.]*)/.exec(line)?.[1] ?? []);
+  const actions = output.flatMap((line) => {
+    const [, service, action = ''] = /^invoke-rc\.d: initscript (\S+), action "(\S+)" failed/.exec(line) ?? [];
+    return service === undefined ? [] : `service ${service} failed to ${action}`;
+  });
+  return jobs.at(-1) ?? actions.at(-1);
 }
 
 /** Finds failed DKMS builds. The module's name is taken from the path of its build log, because DKMS does not print the name elsewhere. */

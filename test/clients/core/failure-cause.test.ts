@@ -39,6 +39,18 @@ ${failing('php8.4-fpm')}`,
     'php8.4-fpm: php8.4-fpm.service failed because the control process exited with error code',
   ],
   [
+    'names the failed service if the journal lacks the message of systemctl',
+    `Setting up php8.4-fpm (8.4.27-1~deb13u1) ...
+php_invoke tokenizer: already enabled for PHP 8.4 fpm sapi
+invoke-rc.d: initscript php8.4-fpm, action "restart" failed.
+* php8.4-fpm.service - The PHP 8.4 FastCGI Process Manager
+     Active: activating (auto-restart) (Result: exit-code) since Fri 2027-01-15 03:02:30 UTC; 62ms ago
+   Main PID: 3711 (code=exited, status=78)
+        CPU: 101ms
+${failing('php8.4-fpm')}`,
+    'service php8.4-fpm failed to restart',
+  ],
+  [
     'why apt 3 refuses a signature must be told to its end',
     `Hit:1 http://deb.debian.org/debian trixie InRelease
 Err:3 https://packages.example.com/debian stable InRelease
