@@ -27,7 +27,8 @@ export function buildAlertNotifications(
       isOpen ? describeOpenAlert(alert, atMs) : { name: alert.subject, value: describeEnd(alert.label) },
     );
     const severity = alerts.some(({ alarm }) => alarm.severity === 'error') ? 'error' : 'warning';
-    const outcome = `${prefix}: ${second === undefined ? `${first.subject}, ${first.label}` : pluralize(alerts.length, 'problem')}`;
+    const state = prefix === 'resolved' ? `formerly "${first.label}"` : first.label;
+    const outcome = `${prefix}: ${second === undefined ? `${first.subject}, ${state}` : pluralize(alerts.length, 'problem')}`;
     return [
       {
         cluster,

@@ -54,7 +54,7 @@ test('reports a lasting fault once a week, and a new, ended or returning one at 
   rename(111, 'docs');
   assert.match((await runNight()).join(), /^ct 111 \(docs\) not patched: /);
   rename(111, 'wiki');
-  assert.deepEqual(await runNight(), ['resolved: ct 111 (docs), not patched']);
+  assert.deepEqual(await runNight(), ['resolved: ct 111 (docs), formerly "not patched"']);
   rename(111, 'docs');
   assert.equal((await runNight()).length, 1);
 });

@@ -64,7 +64,7 @@ test('a node that got worse is reported at the beginning, weekly, at the end and
   assert.deepEqual(await refreshAfter(1), [6]);
   assert.deepEqual(await refreshAfter(6), [6, 'unhealthy error: still open: pve3, got worse']);
   lead.downLinks.clear();
-  assert.deepEqual(await refreshAfter(1), [0, 'problems info: resolved: pve3, got worse']);
+  assert.deepEqual(await refreshAfter(1), [0, 'problems info: resolved: pve3, formerly "got worse"']);
   lead.downLinks.add('eno2');
   assert.deepEqual(await refreshAfter(1), [6, 'unhealthy error: new: pve3, got worse']);
   world.boot.cutPower(lead, 'power', false);

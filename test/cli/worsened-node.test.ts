@@ -73,7 +73,7 @@ test('every view names a lost storage and the suspect packages, until the storag
   assert.doesNotMatch(render(true), /pve-firmware|storage shared/);
 
   pve3.missingStorages.clear();
-  assert.deepEqual(summarize(await refreshNextDay()), ['problems info: resolved: pve3, got worse']);
+  assert.deepEqual(summarize(await refreshNextDay()), ['problems info: resolved: pve3, formerly "got worse"']);
   assert.doesNotMatch(await read('updates'), /worse|suspect/);
   pve3.missingStorages.add('shared');
   assert.equal((await refreshNextDay()).length, 1);

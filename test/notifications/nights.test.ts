@@ -188,7 +188,7 @@ test('a tag that loses its last guest is an open problem of its schedule, unlike
   await passNight(6);
   assert.deepEqual(listSubjects(), [
     'target tag:web not patched: no guest matches the target tag:web',
-    'resolved: target tag:web, not patched',
+    'resolved: target tag:web, formerly "not patched"',
   ]);
 });
 

@@ -164,7 +164,7 @@ test('names the news in the subject of a result', async () => {
     'info: resolved: ct 110 (wiki); remaining: ct 110 (wiki), copy not deleted; outcome',
   ]);
   site.problems = [];
-  assert.deepEqual(await site.finish(), ['info: resolved: ct 110 (wiki), copy not deleted']);
+  assert.deepEqual(await site.finish(), ['info: resolved: ct 110 (wiki), formerly "copy not deleted"']);
   site.problems = [buildProblem('copy')];
   assert.deepEqual(await site.finish({}, 'info'), ['warning: new: ct 110 (wiki), copy not deleted']);
 });

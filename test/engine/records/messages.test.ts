@@ -31,7 +31,7 @@ test('damage is reported when it begins, weekly, and when a refresh sees its end
   await site.passNights();
   assert.deepEqual(
     site.messages.map((message) => [message.outcome, receiverAcceptsMessage({ severity: 'error', about: ['failed'] }, message)]),
-    [['resolved: ct 110 (wiki), needs repair', true]],
+    [['resolved: ct 110 (wiki), formerly "needs repair"', true]],
   );
 });
 

@@ -74,5 +74,5 @@ test('says with the end of one problem that the same guest still needs repair', 
   site.getSystem(110).apt.brokenRepositories.clear();
   await site.print('updates', '--refresh');
   const { news, outcome } = site.nightly.messages.at(-1) ?? assert.fail('nothing was sent');
-  assert.equal(news ?? outcome, 'resolved: ct 110 (web0), broken repository; remaining: ct 110 (web0), needs repair');
+  assert.equal(news ?? outcome, 'resolved: ct 110 (web0), formerly "broken repository"; remaining: ct 110 (web0), needs repair');
 });
