@@ -21,6 +21,7 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/os-patching/copies/copy-tracker.ts',
   ],
   extraTests: {
+    'stages/os-patching/rollback/rollback-readiness': ['test/stages/os-patching/rollback/file-server-outage.test.ts'],
     'stages/pve/rollback/refusal': ['test/stages/pve/rollback/choose-packages.test.ts'],
   },
 };

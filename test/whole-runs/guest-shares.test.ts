@@ -82,6 +82,56 @@ expect: { run: finished, guests: { 111: { interruptions: 1, snapshots: 1 }, 112:
     assert.match(log, /check that the server of \/mnt\/films answers/);
   });
 
+const killNas = '{ when: guests/ct 111 (media)/snapshot done, person: kills-guest, guest: 112 }';
+const dockerVolume = '//nas/films /var/lib/docker/volumes/films/_data cifs rw,addr=10.98.0.112 0 0';
+const mountVolume = `{ when: guests/ct 111 (media)/refresh done, call: lies, times: 1000, command: cat /proc/self/mounts, says: "/dev/sda1 / ext4 rw 0 0\\n${dockerVolume}\\n" }`;
+
+function breakClient(inside: string, events: readonly string[], expected: string, nas = 'services: [smbd.service]'): Promise<string> {
+  return run(`
+world: lone-node
+due: []
+guests:
+  111: { kind: lxc, name: media, on: pve1, storage: local,
+         inside: { ${libc}, services: [nginx.service], update-command: { for: 5s, breaks: [nginx.service] }, ${inside} } }
+  112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { pending: [], ${nas} } }
+config: { guests: { patch: { 111: { name: media, snapshot: true, update: update-media } } } }
+do: [${events.join(', ')}]
+expect: { run: finished, guests: { ${expected} } }
+`);
+}
+
+for (const [what, inside, events, restarts] of [
+  ['an automount', fstab('x-systemd.automount'), [killNas], 1],
+  ['a Docker volume', 'files: {}', [mountVolume, killNas], 1],
+  ['a package that fails', `failing: [libc6], ${fstab('_netdev')}`, [killNas], 0],
+] as const)
+  test(`a client with ${what} is not rolled back while its file server is down`, async () => {
+    const expected = `111: { running: true, interruptions: ${restarts}, snapshots: 1 }, 112: { running: false, interruptions: 1 }`;
+    assert.match(await breakClient(inside, events, expected), /its file server 10\.98\.0\.112:445 has stopped answering/);
+  });
+
+for (const [what, nas] of [
+  ['still answers', 'services: [smbd.service]'],
+  ['did not answer before the update either', 'services: []'],
+] as const)
+  test(`a broken client is rolled back if its file server ${what}`, async () => {
+    const log = await breakClient(fstab('x-systemd.automount'), [], '111: { running: true, interruptions: 2, snapshots: 0 }', nas);
+    assert.match(log, /was rolled back to its snapshot and works again/);
+  });
+
+test('a file server that mounts its own share is rolled back', async () => {
+  const log = await run(`
+world: lone-node
+due: []
+guests:
+  112: { kind: lxc, name: nas, on: pve1, storage: local,
+         inside: { pending: [], services: [smbd.service], update-command: { for: 5s, exit-code: 1, breaks: [smbd.service] }, ${fstab('x-systemd.automount')} } }
+config: { guests: { patch: { 112: { name: nas, snapshot: true, update: update-nas } } } }
+expect: { run: finished, guests: { 112: { running: true, interruptions: 1, snapshots: 0 } } }
+`);
+  assert.match(log, /was rolled back to its snapshot and works again/);
+});
+
 test('a file server under guests.patch is patched after its writer has finished', async () => {
   await run(`
 world: lone-node

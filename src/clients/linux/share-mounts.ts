@@ -14,6 +14,9 @@ export interface MountsAndShares {
   readonly nofailShares: readonly string[];
 }
 
+/** The servers are read from inside a guest, and probing each can cost a timeout. */
+export const maxShareServers = 8;
+
 export const activeMountsAndSharesQuery: Query<MountsAndShares> = addShares(dataFileSystemMountsQuery);
 export const fstabMountsAndSharesQuery: Query<MountsAndShares> = addShares(mountsExpectedAfterBootQuery);
 

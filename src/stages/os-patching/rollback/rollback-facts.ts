@@ -98,7 +98,12 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   if (!decision.allowed) throw createRollbackRefusal(step, refusalTexts[decision.reason], context);
 }
 
-export function createRollbackRefusal(step: MachineStep, evidence: string, context: RunContext): PauseError {
+export function createRollbackRefusal(
+  step: MachineStep,
+  evidence: string,
+  context: RunContext,
+  advice = 'repair the guest, or roll it back manually',
+): PauseError {
   const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
   if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)
     return new PauseError('check.blocked', {
@@ -109,7 +114,7 @@ export function createRollbackRefusal(step: MachineStep, evidence: string, conte
   return new PauseError('check.blocked', {
     headline: `${step.node} was not rolled back automatically`,
     evidence,
-    advice: 'repair the guest, or roll it back manually',
+    advice,
   });
 }
 

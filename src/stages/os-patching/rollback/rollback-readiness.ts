@@ -1,4 +1,4 @@
-/** Finds out whether Proxmox VE would accept a rollback, while the guest is still running. */
+/** Finds out whether Proxmox VE would accept a rollback, and whether an outage makes it pointless, while the guest is still running. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
@@ -6,6 +6,8 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../steps/guest-lock.ts';
+import { listSilentFileServers } from '../verification/file-servers.ts';
+import { getRecordedLists } from '../verification/recorded-baseline.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 import { readZfsSnapshotsOfStep } from './zfs-volumes.ts';
@@ -31,6 +33,11 @@ export function withRollbackReadiness(handler: MachineStepHandler): MachineStepH
 /** @throws PauseError */
 async function assertRollbackPossible(step: MachineStep, context: RunContext): Promise<void> {
   if (hasSyncWaitTimedOut(step, context)) throw createRollbackRefusal(step, 'its replication did not finish in time', context);
+  const [server] = await listSilentFileServers(getRecordedLists(step, context), context);
+  if (server !== undefined) {
+    const advice = 'once that server works, restart the guest; otherwise repair the guest, or roll it back manually';
+    throw createRollbackRefusal(step, `its file server ${server} has stopped answering, which may explain the failure`, context, advice);
+  }
   const blockers = listRollbackBlockers(await readZfsSnapshotsOfStep(step, context), getRollbackSnapshotName(step, context) ?? '');
   if (blockers.length === 0) return;
   const names = formatShortList(blockers.map(({ dataset, name }) => `${dataset}@${name}`));

@@ -5,7 +5,6 @@ import { listPortsOfService, listUnattributedPorts, systemdServiceByProcessQuery
 import { repositoryHostsQuery, resolvesNameQuery } from '../../../clients/linux/name-resolution.ts';
 import {
   bootIdAndPid1StartTimeQuery,
-  dataFileSystemMountsQuery,
   globalIpAddressesQuery,
   listeningPortsQuery,
   type ListeningPort,
@@ -22,7 +21,8 @@ import { netstatListenersQuery } from '../clients/openrc.ts';
 import { openrcStartupQuery, startJobsQuery, type Startup } from '../clients/startup.ts';
 import { buildAutostartKey, listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
 import { observeBaselineWorkers, observeWorkers } from './observe-workers.ts';
-import { fstabMountsAndSharesQuery } from '../../../clients/linux/share-mounts.ts';
+import { activeMountsAndSharesQuery, fstabMountsAndSharesQuery } from '../../../clients/linux/share-mounts.ts';
+import { formatFileServers } from './file-servers.ts';
 
 export interface MachineObservation extends LookupResult {
   /** A list that could not be read is missing. */
@@ -34,7 +34,7 @@ const healthQueries = {
   ...workloadQueries,
   listeners: ifInstalled(listeningPortsQuery),
   plainListeners: ifInstalled(netstatListenersQuery),
-  mounts: dataFileSystemMountsQuery,
+  mounts: activeMountsAndSharesQuery,
   failed: failedUnitsQuery,
   addresses: globalIpAddressesQuery,
   start: bootIdAndPid1StartTimeQuery,
@@ -51,7 +51,7 @@ type HealthResults = QueryResults<typeof healthQueries>;
 export async function observeBaseline(hostShell: HostShell, ignoredServices: readonly string[] = []): Promise<MachineHealthBaseline> {
   const results = await runQueries(hostShell, { ...healthQueries, hosts: repositoryHostsQuery });
   unwrapQueryResultOrThrow(results.start);
-  const mounts = unwrapQueryResultOrThrow(results.mounts);
+  const { paths: mounts, servers } = unwrapQueryResultOrThrow(results.mounts);
   const listeners = unwrapQueryResultOrThrow(chooseListeners(results)) ?? [];
   const { service, container } = await readWorkloads(hostShell, results);
   const names = valueOrDefault(results.hosts, []);
@@ -73,6 +73,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
   const bootMounts = ['/', ...(fstab.known ? fstab.value.paths : [])];
   const bootShares = mounts.filter((path) => fstab.known && fstab.value.bootShares.includes(path));
   const nofailShares = mounts.filter((path) => fstab.known && fstab.value.nofailShares.includes(path));
+  const fileServers = formatFileServers([...servers, ...(fstab.known ? fstab.value.servers : [])], valueOrDefault(results.addresses, []));
   const resolvedName = findResolvedName(names, lookups);
   return {
     ...toLists(results),
@@ -88,6 +89,7 @@ export async function observeBaseline(hostShell: HostShell, ignoredServices: rea
     unattributedPorts: listUnattributedPorts(listeners, processes),
     ...(bootShares.length === 0 ? {} : { bootShares }),
     ...(nofailShares.length === 0 ? {} : { nofailShares }),
+    ...(fileServers.length === 0 ? {} : { fileServers }),
     ...(resolvedName === undefined ? {} : { resolves: [resolvedName] }),
   };
 }
@@ -122,7 +124,7 @@ function chooseListeners({ listeners, plainListeners }: HealthResults): QueryRes
 function toLists(results: HealthResults): MachineHealthBaseline {
   const listeners = valueOrDefault(chooseListeners(results), undefined);
   return omitUndefined({
-    mounts: valueOrDefault(results.mounts, undefined),
+    mounts: valueOrDefault(results.mounts, undefined)?.paths,
     failed: valueOrDefault(results.failed, undefined),
     addresses: valueOrDefault(results.addresses, undefined),
     start: results.start.known ? [results.start.value] : undefined,

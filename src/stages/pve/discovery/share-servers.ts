@@ -1,6 +1,7 @@
 /** Finds out which guests serve the shares that another guest mounts. None of them is entered, so this works for an appliance too. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { isPortAnswering } from '../../../clients/linux/service-check.ts';
+import { maxShareServers } from '../../../clients/linux/share-mounts.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { isIpAddress } from '../../../gates/dependencies.ts';
@@ -11,13 +12,10 @@ import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
 import { findGuestByStaticAddress } from './static-addresses.ts';
 
-/** The list comes from inside a guest, and each entry can cost a timeout. */
-const maxServers = 8;
-
 /** A server that cannot be located is left out. The result only orders guests, and their mounts are verified in any case. */
 export async function locateShareServers(servers: readonly ServerAddress[], context: RunContext): Promise<readonly ShareServer[]> {
   const unique = [...new Map(servers.map((server) => [`${server.host} ${server.port}`, server])).values()];
-  const located = await Promise.all(unique.slice(0, maxServers).map((server) => locateServer(server, context)));
+  const located = await Promise.all(unique.slice(0, maxShareServers).map((server) => locateServer(server, context)));
   return located.filter((server) => server !== undefined);
 }
 
