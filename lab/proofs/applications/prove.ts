@@ -98,7 +98,7 @@ async function runAndPrintCase(testCase: ApplicationCase, site: Site): Promise<C
   const startedMs = Date.now();
   const result = await runCase(testCase, getVmid(testCase), site);
   console.log(`${testCase.name}: ${getOutcome(result)} after ${formatSeconds(Date.now() - startedMs)}`);
-  if (!verifyCase(result).held) {
+  if (!verifyCase(result).held || !verifyNoArchiveStays([result]).held) {
     printSection(`${testCase.name}: proxroll's log`, result.serviceLog);
     printSection(`${testCase.name}: the guest's log`, result.updated.log);
   }

@@ -32,10 +32,10 @@ export function verifyCase(result: CaseResult): Verdict {
 }
 
 export function verifyNoArchiveStays(results: readonly CaseResult[]): Verdict {
-  const names = results
+  const leftovers = results
     .filter((result) => getOutcome(result) === 'passed' && result.archives.length > 0)
-    .map(({ testCase }) => testCase.name);
-  return createVerdict('no downloaded package stays after a verified update', names.length === 0 ? [] : [names.join(', ')]);
+    .map(({ testCase, archives }) => `${testCase.name} has ${archives.join(', ')}`);
+  return createVerdict('no downloaded package stays after a verified update', leftovers);
 }
 
 export function formatCases(results: readonly CaseResult[]): string {
