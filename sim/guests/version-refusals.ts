@@ -52,10 +52,15 @@ export function refuseUidLoss(world: SimHosts, move: Move): string | undefined {
   return recordRefusal(world, move, `node '${name}' runs Proxmox VE ${obstacle.version}, but the guest identity needs ${uidVersion}`);
 }
 
-/** A live migration starts a QEMU with the same machine type on its target. A refusal is recorded for the invariants. */
+/** A live migration starts a QEMU with the same machine type on its target. */
+export function supportsRunningMachine({ guest, to }: Pick<Move, 'guest' | 'to'>): boolean {
+  return compareVersions(findMachineVersion(guest.runningMachine) ?? '0', getQemuVersion(to)) <= 0;
+}
+
+/** A refusal is recorded for the invariants. */
 export function refuseNewerMachine(world: SimHosts, move: Move): string | undefined {
   const { guest, to } = move;
-  if (compareVersions(findMachineVersion(guest.runningMachine) ?? '0', getQemuVersion(to)) <= 0) return undefined;
+  if (supportsRunningMachine(move)) return undefined;
   return recordRefusal(world, move, `QEMU ${getQemuVersion(to)} is too old to run machine type '${guest.runningMachine}'`);
 }
 

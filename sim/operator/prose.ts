@@ -11,6 +11,7 @@ import { compareKernelsNaturally, type SimNode } from '../hosts/node.ts';
 import { act, joinActions, listNamedGuests, listNamedNodes, repair } from './action.ts';
 import type { AdviceAction, AdviceActions, Situation } from './action.ts';
 import { runProgram } from './commands.ts';
+import { moveGuest } from './move-guest.ts';
 import { listRepairs } from './symptoms.ts';
 import { applyPackageInstall } from '../packages/apt.ts';
 
@@ -231,9 +232,7 @@ function migrateByHand({ problem, context }: Instruction): AdviceActions {
 function moveCanary({ nodes: [target], problem, context, takesFirstAdvice }: Instruction): AdviceActions {
   const canary = listNamedGuests(problem.evidence, context).find(({ up, node }) => up && node !== target?.name);
   if (takesFirstAdvice !== true || canary === undefined || target === undefined) return undefined;
-  const move = `migrate ${canary.vmid} ${target.name}`;
-  const command = canary.kind === 'qemu' ? `qm ${move} --online 1 --with-local-disks 1` : `pct ${move} --restart 1`;
-  return [runProgram(command, context.world.node(canary.node), context)];
+  return moveGuest(canary, target, context);
 }
 
 /** Gives the named nodes the repository that offers the oldest version of each named package. */
