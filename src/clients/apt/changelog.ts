@@ -15,6 +15,8 @@ export const changelogScriptExitCodes = { noSpace: 90, notInArchive: 91 } as con
  * downloads it into a temporary folder. This needs no apt lock, and nothing is unpacked to disk. Only Debian-native packages call their
  * Debian changelog `changelog.gz`; in other packages that file is the upstream changelog. Source: `man apt-get` (download, changelog), seen
  * with apt 2.6.
+ *
+ * A timeout ends the script with SIGKILL, which runs no trap, so a detached process also removes the folder.
  */
 export const changelogScript = `method=$1 package=$2 archive_prefix=$3 needed_kib=$4 installed_version=$5
 print_new_entries() {
@@ -30,6 +32,7 @@ if [ "$method" = server ] || [ ! -f "$1" ]; then
   folder=$(mktemp -d /var/cache/apt/proxroll-changelog.XXXXXX) || exit 1
   trap 'rm -rf "$folder"' EXIT
   trap 'exit 143' HUP INT PIPE TERM
+  setsid sh -c 'tail -s 0.2 --pid="$1" -f /dev/null && rm -rf "$2" &' sh $$ "$folder" </dev/null >/dev/null 2>&1
   chown _apt "$folder" 2>/dev/null
   cd "$folder" || exit 1
   if [ "$method" = server ]; then

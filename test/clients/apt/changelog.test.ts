@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { changelogQuery } from '../../../src/clients/apt/changelog.ts';
 
@@ -22,7 +23,7 @@ interface Setup {
   readonly archiveBytes?: number | 'server';
 }
 
-function fetchChangelog(context: TestContext, setup: Setup) {
+function runScript(context: TestContext, setup: Setup) {
   const { files = { 'changelog.Debian.gz': gzipSync(changelog) }, aptGet = 'cp "$ARCHIVE" .', archiveBytes = 1000 } = setup;
   const root = mkdtempSync(join(tmpdir(), 'proxroll-changelog-test-'));
   context.after(() => rmSync(root, { recursive: true }));
@@ -43,9 +44,14 @@ function fetchChangelog(context: TestContext, setup: Setup) {
   });
   const args = query.command.argv.slice(1).map((arg) => arg.replaceAll('/var/cache/apt', join(root, 'cache')));
   const env = { PATH: `${root}:${process.env['PATH'] ?? ''}`, ARCHIVE: archive, CHANGELOG: changelog };
-  const { status, stdout, stderr } = spawnSync('sh', args, { encoding: 'utf8', env, maxBuffer: 4 << 20 });
-  assert.deepEqual(readdirSync(join(root, 'cache')), ['archives'], 'the temporary folder must be removed');
-  return query.parse({ exitCode: status ?? -1, stdout, stderr, tookMs: 0 }, 'pve1');
+  const { status, stdout, stderr } = spawnSync('timeout', ['600', 'sh', ...args], { encoding: 'utf8', env, maxBuffer: 4 << 20 });
+  return { result: query.parse({ exitCode: status ?? -1, stdout, stderr, tookMs: 0 }, 'pve1'), cache: join(root, 'cache') };
+}
+
+function fetchChangelog(context: TestContext, setup: Setup) {
+  const { result, cache } = runScript(context, setup);
+  assert.deepEqual(readdirSync(cache), ['archives'], 'the temporary folder must be removed');
+  return result;
 }
 
 const cases: readonly (readonly [string, Setup, unknown])[] = [
@@ -81,3 +87,12 @@ const cases: readonly (readonly [string, Setup, unknown])[] = [
   ],
 ];
 for (const [title, setup, expected] of cases) test(title, (context) => assert.deepEqual(fetchChangelog(context, setup), expected));
+
+test('removes its download even if its whole process group is killed, as after a timeout', async (context) => {
+  // The parent of the script is `timeout`, which leads the group.
+  const aptGet = 'cp "$ARCHIVE" . && kill -KILL -$(cut -d " " -f 4 /proc/$PPID/stat)';
+  const { result, cache } = runScript(context, { aptGet });
+  assert.deepEqual(result, failure('the download failed', true));
+  for (let polls = 0; polls < 300 && readdirSync(cache).length > 1; polls++) await delay(100);
+  assert.deepEqual(readdirSync(cache), ['archives']);
+});
