@@ -44,9 +44,8 @@ export const maxOvertimeMs = steadyAfterCrashesMs;
 export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll, limitMs: number): HealthVerdict {
   const { atMs, comparison, startup, isLastChance = false } = poll;
   const problems = listHealthProblems(comparison);
-  const missing = comparison.workloads.filter(
-    ({ before, finding }) => before?.kind === 'service' && isRunning(before) && finding?.weight === 'broken',
-  );
+  const down = comparison.workloads.filter(({ before, finding }) => isRunning(before) && finding?.weight === 'broken');
+  const missing = down.filter(({ before }) => before?.kind === 'service');
   const failed = missing.filter(({ finding }) => finding?.symptom === 'failed');
   const sample = {
     atMs,
@@ -73,7 +72,7 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
     settling,
     crashes,
   });
-  const backingOff = missing.filter(isBackingOff).map(({ subject }) => formatWorkload(subject));
+  const backingOff = down.filter(isBackingOff).map(({ subject }) => formatWorkload(subject));
   const evidence = [...problems, ...new Set([...crashing, ...backingOff].map(describeCrashing))];
   if (loops.some((label) => !unproven.includes(label))) {
     const programs = crashing.filter((label) => !isPortLabel(label));

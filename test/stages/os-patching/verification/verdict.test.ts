@@ -46,6 +46,12 @@ const rows: readonly (readonly [string, Timeline, string, Partial<Workload>?])[]
     (atS) => ({ state: 'restarting', restarts: 9 + Math.floor(atS / 63) }),
     `broken after 60 s: service wiki.service is not running: ${crashing}`,
   ],
+  [
+    'a container whose restarts have become rare before the first poll',
+    (atS) => ({ kind: 'container', name: 'web', state: 'restarting', restarts: 9 + Math.floor(atS / 100) }),
+    'broken after 180 s: container web is not running: container web keeps crashing',
+    { kind: 'container', name: 'web' },
+  ],
   ['a crash loop from before the update', crashes(3), 'healthy after 10 s', { restarts: 170, ageMs: 2000 }],
   ['a crash loop that may be from before the update', crashes(3), `doubtful after 183 s: ${crashing}`, { restarts: 2, ageMs: 2000 }],
   ['a crash loop after restarts that were long ago', crashes(3), `broken after 183 s: ${crashing}`, { restarts: 170 }],
