@@ -54,7 +54,7 @@ test('a node is not repaired while its HA service stays frozen', async () => {
   assert.match(await read('status'), /needs repair.*vm:102 is in state freeze/);
   for (const text of [pause, await read('check')]) assert.match(text, /systemctl status pve-ha-lrm/);
   Object.defineProperty(service, 'state', { value: 'started', writable: true });
-  assert.match((await logAndRefresh('pve2')).join(), /pve2, needs repair/);
+  assert.match((await logAndRefresh('pve2')).join(), /resolved: pve2, formerly "needs repair"/);
   assert.doesNotMatch(await read('status'), /needs repair/);
 });
 
