@@ -52,6 +52,12 @@ const rows: readonly (readonly [string, Timeline, string, Partial<Workload>?])[]
     'broken after 180 s: container web is not running: container web keeps crashing',
     { kind: 'container', name: 'web' },
   ],
+  [
+    'a container that waits for its first restart since the update',
+    () => ({ kind: 'container', name: 'web', state: 'restarting', restarts: 9 }),
+    'broken after 180 s: container web is not running',
+    { kind: 'container', name: 'web', restarts: 9 },
+  ],
   ['a crash loop from before the update', crashes(3), 'healthy after 10 s', { restarts: 170, ageMs: 2000 }],
   ['a crash loop that may be from before the update', crashes(3), `doubtful after 183 s: ${crashing}`, { restarts: 2, ageMs: 2000 }],
   ['a crash loop after restarts that were long ago', crashes(3), `broken after 183 s: ${crashing}`, { restarts: 170 }],
