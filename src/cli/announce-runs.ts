@@ -5,7 +5,7 @@ import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
-import { runAnnouncementLeadTimeMs } from '../engine/planning/advance-notice.ts';
+import { isAnnouncedWithoutWork, runAnnouncementLeadTimeMs } from '../engine/planning/advance-notice.ts';
 import { getConfiguredWindowStatus } from '../engine/safety/time-left.ts';
 import { getPlanApprovalStatus } from './commands/approve.ts';
 import { findBlockingRun } from './unfinished-run.ts';
@@ -95,11 +95,7 @@ async function announceNextRun(
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > runAnnouncementLeadTimeMs / 2)
     return `${start}; its plan will be sent later, because a temporary problem currently blocks the run: ${transientBlockers[0]?.headline ?? ''}`;
-  if (
-    isEmptyPlan(plan) &&
-    !isLimitedByApproval(plan) &&
-    !findings.some(({ check }) => check === 'kernel-series' || check === 'skipped-work')
-  ) {
+  if (isEmptyPlan(plan) && !isLimitedByApproval(plan) && !findings.some(isAnnouncedWithoutWork)) {
     await actions.announceRun(name, startsMs);
     return `${start}; there is nothing to do`;
   }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TimerSite, toMs } from './timer-site.ts';
+import { buildContainer } from '../engine/records/nightly-site.ts';
 import { aptFaults } from '../../sim/faults/apt.ts';
 import type { FaultContext } from '../../sim/faults/fault.ts';
 
@@ -218,4 +219,24 @@ test('without a window, a run that has skipped all its work keeps its approval f
   block(site);
   await site.fire('04-05 04:00');
   assert.match(await site.type('status'), /last run: 2026-04-05 .* approval: plan/);
+});
+
+test('the notice names an obstacle that leaves nothing to do, and does not repeat it in later weeks', async () => {
+  const site = await TimerSite.make('schedule: sun 04:00\nguests.patch: { wiki: true }\n', {
+    nodes: { pve1: { ...kernel, removals: ['zlib1g-dev'] } },
+    storages: { zfs: { type: 'zfspool', content: 'images,rootdir' } },
+    guests: { 110: buildContainer('wiki') },
+  });
+  const listNotices = () => site.messages.filter(({ kind }) => kind === 'planned').map(({ outcome }) => outcome);
+  for (const [saturday, sunday] of [
+    ['04-04', '04-05'],
+    ['04-11', '04-12'],
+    ['04-18', '04-19'],
+  ]) {
+    await site.advanceTo(`${saturday} 05:00`);
+    await site.type('notify plan');
+    assert.match(listNotices().join('\n'), /^nothing can be done on Sun 04:00: the timer skips pve1: .*allow_removals$/);
+    await site.fire(`${sunday} 04:00`);
+    await site.type('updates --refresh');
+  }
 });

@@ -3,6 +3,7 @@ import { hasTurnFailed } from '../../engine/journal/outcome.ts';
 import type { RunState, StepState } from '../../engine/journal/run-state.ts';
 import { hasUpdateCommandChangedNothing } from '../../engine/machines/remaining-work.ts';
 import { isStepOfKind } from '../../engine/machines/turn-progress.ts';
+import { isAnnouncedWithoutWork } from '../../engine/planning/advance-notice.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -163,10 +164,10 @@ export function listBlockerKeys(findings: readonly Finding[]): readonly string[]
   return findings.filter(isBlockingFinding).map(getFindingKey);
 }
 
-/** An empty plan is announced for a kernel that waits, or for updates that its approval leaves out. */
+/** An empty plan is announced for a kernel that waits, for work that an obstacle blocks, or for updates that its approval leaves out. */
 function listEmptyPlanKeys(plan: Plan, findings: readonly Finding[]): readonly string[] {
   return [
-    ...findings.filter(({ check }) => check === 'kernel-series' || check === 'lead-node').map(getFindingKey),
+    ...findings.filter((finding) => isAnnouncedWithoutWork(finding) || finding.check === 'lead-node').map(getFindingKey),
     ...listMachinesLackingApproval(plan).map((subject) => `not-approved/${subject}`),
     ...listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => withheld.map(({ cause }) => `${cause}/${subject}`)),
   ];

@@ -1,4 +1,5 @@
 /** Records which upcoming timer run has been announced, so that the notification is sent only once, even after a reboot. */
+import type { Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, getScheduleFilePath } from '../../model/run/run-schedule.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getLocalDay } from '../../model/time/time-zone.ts';
@@ -9,6 +10,11 @@ const retryNoticeIntervalMs = 6.5 * 24 * hourMs;
 
 /** The plan is announced this long before the timer starts the run. */
 export const runAnnouncementLeadTimeMs = 24 * hourMs;
+
+/** Returns true for a finding that deserves a notice even if the plan is empty. */
+export function isAnnouncedWithoutWork({ check }: Finding): boolean {
+  return check === 'kernel-series' || check === 'skipped-work';
+}
 
 export async function markUpcomingRunAnnounced(store: StateStore, startsMs: number, schedule = defaultScheduleName): Promise<void> {
   await store.write(getScheduleFilePath(schedule, file), `${startsMs}\n`);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  isAnnouncedWithoutWork,
   isSameScheduledRunTime,
   markUpcomingRunAnnounced,
   runAnnouncementLeadTimeMs,
@@ -39,4 +40,10 @@ test('a notice stands for the retries of the next six and a half days', async ()
   await harness.drive(markUpcomingRunAnnounced(store, inJanuary(11, 4)));
   assert.deepEqual([await isRetryAnnounced(inJanuary(17, 15)), await isRetryAnnounced(inJanuary(17, 16))], [true, false]);
   assert.equal(await wasUpcomingRunAnnounced(store, inJanuary(12, 4)), false);
+});
+
+test('an empty plan is announced for a new kernel series or skipped work, but not for other warnings', () => {
+  const warning = { severity: 'warning', subject: 'pve1', headline: '', evidence: '', advice: '' } as const;
+  const announced = ['kernel-series', 'memory', 'skipped-work'].filter((check) => isAnnouncedWithoutWork({ ...warning, check }));
+  assert.deepEqual(announced, ['kernel-series', 'skipped-work']);
 });
