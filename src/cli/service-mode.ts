@@ -185,7 +185,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
 function formatSkippedMachines({ skippedMachines }: Plan): string {
   const withPendingWork = skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped));
   return withPendingWork.length === 0
-    ? 'no node has pending updates'
+    ? 'no selected machine has pending updates'
     : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');
 }
 

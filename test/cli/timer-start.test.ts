@@ -92,7 +92,7 @@ test('needs no approval for a week with nothing to do', async () => {
   await service.calls(['approve', '--yes']);
   await service.runs();
   assert.equal(await service.runs(), 0);
-  assert.match(service.log, /nothing to do: no node has pending updates/);
+  assert.match(service.log, /nothing to do: no selected machine has pending updates/);
 });
 
 for (const [what, fault, logged] of [
