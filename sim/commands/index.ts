@@ -1,4 +1,5 @@
 /** The table of simulated commands, by program name. Each file implements one program or a few closely related ones. */
+import { portProbeScript } from '../../src/clients/linux/port-probe.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import type { SimProgram } from '../hosts/process.ts';
 import type { SimCommandResult } from '../hosts/process-types.ts';
@@ -80,6 +81,7 @@ import { simulateSystemdRun } from './system/systemd-run.ts';
 import { simulateNeedrestart } from './packages/needrestart.ts';
 import { simulateZpool } from './storage/zpool.ts';
 import { simulateNameLookup } from './system/name-lookup.ts';
+import { simulatePortProbe } from './system/port-probe.ts';
 import { simulatePvesm } from './storage/pvesm.ts';
 import { simulateNamei } from './system/hook.ts';
 import { simulateRcStatus } from './system/unit-facts.ts';
@@ -167,6 +169,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   timedatectl: simulateTimedatectl,
   timeout: (process) => {
     if (process.argv[4] === 'stat') return simulateShareProbe(process);
+    if (process.argv[4] === portProbeScript) return simulatePortProbe(process);
     return process.argv[2] === 'getent' ? simulateNameLookup(process) : simulateMetricsProbe(process);
   },
   touch: simulateTouch,

@@ -107,15 +107,29 @@ for (const [what, inside, events, restarts] of [
 ] as const)
   test(`a client with ${what} is not rolled back while its file server is down`, async () => {
     const expected = `111: { running: true, interruptions: ${restarts}, snapshots: 1 }, 112: { running: false, interruptions: 1 }`;
-    assert.match(await breakClient(inside, events, expected), /its file server 10\.98\.0\.112:445 has stopped answering/);
+    assert.match(await breakClient(inside, events, expected), /its file server 10\.98\.0\.112:445 does not answer/);
   });
 
-for (const [what, nas] of [
-  ['still answers', 'services: [smbd.service]'],
-  ['did not answer before the update either', 'services: []'],
+test('a client is not rolled back if its file server was already down before its turn', async () => {
+  const expected = '111: { running: true, interruptions: 1, snapshots: 1 }';
+  const log = await breakClient(fstab('x-systemd.automount'), [], expected, 'services: []');
+  assert.match(log, /its file server 10\.98\.0\.112:445 does not answer/);
+});
+
+const shareByName = fstab('x-systemd.automount').replace('10.98.0.112', 'nas');
+
+test('a client is not rolled back during the outage of a file server that only the client can reach', async () => {
+  const expected = '111: { running: true, interruptions: 1, snapshots: 1 }, 112: { running: false, interruptions: 1 }';
+  assert.match(await breakClient(shareByName, [killNas], expected), /its file server nas:445 does not answer/);
+});
+
+for (const [what, inside, nas] of [
+  ['still answers', fstab('x-systemd.automount'), 'services: [smbd.service]'],
+  ['answers only the client', shareByName, 'services: [smbd.service]'],
+  ['is down, but its share is only mounted by hand', fstab('noauto'), 'services: []'],
 ] as const)
   test(`a broken client is rolled back if its file server ${what}`, async () => {
-    const log = await breakClient(fstab('x-systemd.automount'), [], '111: { running: true, interruptions: 2, snapshots: 0 }', nas);
+    const log = await breakClient(inside, [], '111: { running: true, interruptions: 2, snapshots: 0 }', nas);
     assert.match(log, /was rolled back to its snapshot and works again/);
   });
 

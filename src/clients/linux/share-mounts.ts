@@ -33,7 +33,7 @@ function addShares(query: Query<readonly string[]>): Query<MountsAndShares> {
       const getPath = ({ path }: Entry): string => path.replace(/(?<=.)\/$/, '');
       return {
         paths,
-        servers: entries.flatMap((entry) => findServer(entry) ?? []),
+        servers: entries.filter((entry) => !isMountedByHand(entry)).flatMap((entry) => findServer(entry) ?? []),
         bootShares: bootShares.map(getPath),
         nofailShares: bootShares.filter(({ options }) => options.includes('nofail')).map(getPath),
       };
@@ -52,6 +52,11 @@ interface Entry {
 function isBootShare({ type, options }: Entry): boolean {
   const isOnDemand = options.includes('noauto') || options.includes('x-systemd.automount');
   return /^(nfs4?|cifs|smb3|ceph)$/.test(type) && !isOnDemand;
+}
+
+/** Such an entry of fstab may be long out of use. While it is mounted, the kernel's list names its server. */
+function isMountedByHand({ options }: Entry): boolean {
+  return options.includes('noauto') && !options.includes('x-systemd.automount');
 }
 
 /** The kernel adds the option `addr`, which also identifies a server whose name only the client can resolve. */

@@ -6,8 +6,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../steps/guest-lock.ts';
-import { listSilentFileServers } from '../verification/file-servers.ts';
-import { getRecordedLists } from '../verification/recorded-baseline.ts';
+import { findSilentFileServer } from '../verification/file-servers.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
 import { readZfsSnapshotsOfStep } from './zfs-volumes.ts';
@@ -33,10 +32,10 @@ export function withRollbackReadiness(handler: MachineStepHandler): MachineStepH
 /** @throws PauseError */
 async function assertRollbackPossible(step: MachineStep, context: RunContext): Promise<void> {
   if (hasSyncWaitTimedOut(step, context)) throw createRollbackRefusal(step, 'its replication did not finish in time', context);
-  const [server] = await listSilentFileServers(getRecordedLists(step, context), context);
+  const server = await findSilentFileServer(step, context);
   if (server !== undefined) {
     const advice = 'once that server works, restart the guest; otherwise repair the guest, or roll it back manually';
-    throw createRollbackRefusal(step, `its file server ${server} has stopped answering, which may explain the failure`, context, advice);
+    throw createRollbackRefusal(step, `its file server ${server} does not answer, which may explain the failure`, context, advice);
   }
   const blockers = listRollbackBlockers(await readZfsSnapshotsOfStep(step, context), getRollbackSnapshotName(step, context) ?? '');
   if (blockers.length === 0) return;

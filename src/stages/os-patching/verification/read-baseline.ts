@@ -13,7 +13,6 @@ import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts'
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { addUdpBaseline, observeUdpPorts } from './udp-ports.ts';
-import { omitSilentFileServers } from './file-servers.ts';
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
 export interface StageSpecificHealthChecks {
@@ -30,7 +29,7 @@ export async function readBaseline(
   context: RunContext,
   extra: StageSpecificHealthChecks,
 ): Promise<MachineHealthBaseline> {
-  const lists = await omitSilentFileServers(await retryUnreadableBaseline(step, context), context);
+  const lists = await retryUnreadableBaseline(step, context);
   const { addresses = [], ports = [] } = lists;
   return {
     ...lists,

@@ -17,7 +17,7 @@ test('a guest that fails while its file server is down keeps its data and its sn
   stop();
   assert.equal(site.messages.length, 1);
   assert.equal(world.guest(111).snapshots.length, 1);
-  assert.match(await readStatus(), /needs repair.*file server 10\.98\.0\.112:445 has stopped answering.*once that server works, restart/);
+  assert.match(await readStatus(), /needs repair.*file server 10\.98\.0\.112:445 does not answer.*once that server works, restart/);
 
   site.repair(112);
   site.repair(111);
