@@ -1,6 +1,6 @@
 /** Lists what a machine's turn installs, with its `update` command as one of the updates, and which of that may have broken it. */
 import { describeCommandAsUpdate, updateCommandName } from '../../model/packages/failed-sets.ts';
-import type { PackageChange } from '../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import type { RunState } from '../journal/run-state.ts';
@@ -30,4 +30,15 @@ export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readon
   const hasChanged = hasRun && !hasUpdateCommandChangedNothing(node, state) && listRemainingWorkNotes(node, state).length === 0;
   const isCommandSuspected = hasChanged || hasCommandOfTurnFailed(turn, state);
   return listTurnUpdates(turn).filter(({ name }) => name !== updateCommandName || isCommandSuspected);
+}
+
+/** Returns the first of the turn's updates that apt's error names, if that error has led to a rollback. */
+export function findFailedPackage(turn: MachinePlan, { failedWith, waves }: RunState): string | undefined {
+  const [step] = turn.steps;
+  if (step === undefined || !failedWith.has(getSiblingStepId(step, 'upgrade'))) return undefined;
+  const cause = waves.find(({ wave }) => wave === `undo:${turn.node}`)?.failed?.why ?? '';
+  const names = listTurnUpdates(turn).map(({ name }) => stripArchitecture(name));
+  // A guest is often named after one of its packages.
+  const words = cause.replaceAll(turn.node, '').split(/[\s:,()]+/);
+  return words.find((word) => names.includes(word));
 }

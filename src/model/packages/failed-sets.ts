@@ -28,7 +28,7 @@ type FailedSet = readonly Rejection[];
 
 export interface RetryChoice {
   readonly withheld: readonly Rejection[];
-  /** The rejected security fixes, or the new versions, that this choice tries. It is pointless if the package manager can install none of them. */
+  /** The rejected members, or their new versions, that this choice tries. It is pointless if the package manager can install none of them. */
   readonly fixes: readonly Rejection[];
 }
 
@@ -47,6 +47,11 @@ export function findRejectedUpdate(rejection: Rejection, updates: readonly Packa
 
 export function wasLeftInstalled({ automatic, reason }: Rejection): boolean {
   return automatic === true && reason.startsWith(leftInstalledReason);
+}
+
+/** The end of the reason of a set whose installation has failed at this package. Another member, such as a library, may still be the cause. */
+export function formatFailedPackageNote(name: string): string {
+  return `, after an error in ${name}`;
 }
 
 /** Reduces each set that was left installed to what has been taken back since, by a rollback or a downgrade. */
@@ -116,10 +121,12 @@ export function omitSetsWithCulprit(rejections: readonly Rejection[], isCulprit:
   return groupFailedSets(rejections).flatMap((set) => (set.some(isCulprit) ? [] : set));
 }
 
-/** Returns the security fixes of a set that has other members too, or else the set in two parts. */
+/** Returns a set without the fix at which it has failed, or else its fixes if it has other members too, or else the set in two parts. */
 function listFixTrials(set: FailedSet, all: readonly FailedSet[], offered: readonly PackageChange[]): readonly FailedSet[] {
   const fixes = set.filter((member) => findRejectedUpdate(member, offered.filter(mayBeSecurityFix)) !== undefined);
   if (fixes.length === 0) return [];
+  const failed = fixes.find((member) => member.reason.endsWith(formatFailedPackageNote(member.package)));
+  if (failed !== undefined) return [set.filter(({ version }) => version !== failed.version)];
   if (fixes.length < set.length || set.some(({ by }) => by !== automaticRejectionAuthor)) return [fixes];
   // What two failures have in common is the likeliest culprit.
   const shared = set.filter((member) => all.some((other) => other !== set && containsSet(other, [member])));

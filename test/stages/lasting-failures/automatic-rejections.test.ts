@@ -32,6 +32,21 @@ test('tries the other fix if the first cannot be installed alone', async () => {
   assert.deepEqual((await site.passNights(3)).slice(1), ['110 libxml2', '']);
 });
 
+test('does not try a fix again that dpkg could not configure, and installs the rest in the next night', async () => {
+  const site = await FailingSite.create([{ pending: [app, fix, otherFix], failing: ['libexpat1'] }], 'snapshot: true');
+  assert.deepEqual((await site.passNights(4)).slice(1), ['110 app, 110 libxml2', '', '']);
+  assert.deepEqual(site.listRejections(), ['110 libexpat1']);
+  assert.equal(site.failures.length, 1);
+  assert.match(await site.print('reject'), /after an error in libexpat1/);
+});
+
+test('installs a fix that dpkg could not configure if the rest turns out to break the guest', async () => {
+  const site = await FailingSite.create([{ pending: [app, fix], failing: ['libexpat1'] }], 'snapshot: true', ['app=4']);
+  await site.passNights(1);
+  site.getSystem(110).apt.failing.clear();
+  assert.deepEqual(await site.passNights(3), ['110 app, 110 roll-back', '110 libexpat1', '']);
+});
+
 for (const exitCode of [0, 1])
   test(`leaves out a recipe for a week after it has broken its guest with exit code ${exitCode}`, async () => {
     const site = await FailingSite.create([{ pending: [fix], updateCommand: { breaks, exitCode } }], withRecipe);

@@ -1,11 +1,17 @@
 /** Rejects what has broken a guest, for that guest, so that later runs do not repeat it. `failed-sets.ts` decides how that ends. */
 import { addFailedSet, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
-import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../../../engine/machines/turn-updates.ts';
+import { findFailedPackage, findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../../../engine/machines/turn-updates.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { automaticRejectionAuthor, leftInstalledReason, mayBeSecurityFix, updateCommandName } from '../../../model/packages/failed-sets.ts';
+import {
+  automaticRejectionAuthor,
+  formatFailedPackageNote,
+  leftInstalledReason,
+  mayBeSecurityFix,
+  updateCommandName,
+} from '../../../model/packages/failed-sets.ts';
 import { stripArchitecture } from '../../../model/packages/package-set.ts';
-import { isValidRejectedPackage, type Rejection } from '../../../model/packages/rejection.ts';
+import { isValidRejectedPackage, maxRejectionReasonLength, type Rejection } from '../../../model/packages/rejection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
@@ -21,7 +27,9 @@ export async function rejectVersionsOfFailedUpgrade(
   if (guest === undefined || turn === undefined) return;
   const { shell, clock } = context.runtime.ports;
   const machine = String(guest.vmid);
-  const reason = `${isLeftInstalled ? leftInstalledReason : 'the guest was rolled back'} in run ${state.run}`;
+  const failed = findFailedPackage(turn, state);
+  const event = `${isLeftInstalled ? leftInstalledReason : 'the guest was rolled back'} in run ${state.run}`;
+  const reason = `${event}${failed === undefined ? '' : formatFailedPackageNote(failed)}`.slice(0, maxRejectionReasonLength);
   const origin = { reason, by: automaticRejectionAuthor, atMs: clock.now(), machine };
   // A command that used to fail without harm does not explain the damage.
   const isCommandToBlame = hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(node, context))?.lastTurn?.result !== 'failed';
