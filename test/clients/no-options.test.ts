@@ -47,6 +47,7 @@ import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
 import { resolvesNameQuery } from '../../src/clients/linux/name-resolution.ts';
+import { reachesPortQuery } from '../../src/clients/linux/port-probe.ts';
 import { deviceNumberQuery } from '../../src/clients/linux/devices.ts';
 import { scriptSyntaxErrorQuery } from '../../src/stages/pve/clients/web-interface.ts';
 import { diskSizesQuery } from '../../src/stages/pve/clients/disk-sizes.ts';
@@ -111,6 +112,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
   packagesOwningFilesQuery: [(word) => packagesOwningFilesQuery([word])],
   resolvesNameQuery: [resolvesNameQuery],
+  reachesPortQuery: [(host) => reachesPortQuery({ host, port: 445 })],
   diskSizesQuery: [diskSizesQuery],
   runningMachinesQuery: [runningMachinesQuery],
   isShareUsableQuery: [isShareUsableQuery],
@@ -351,8 +353,8 @@ test('covers every function that builds a command from arguments', () => {
   assert.ok(builders.size > 80, `${builders.size}`);
 });
 
-/** The argument after one of these options is always read as a value. */
-const takesNext = new Set(['to', '-name', '--maintenance-mode']);
+/** The argument after one of these is always read as a value. `connect` names a script of `bash -c`, where the options have ended. */
+const takesNext = new Set(['to', '-name', '--maintenance-mode', 'connect']);
 
 function isOption(argv: Argv, word: string): boolean {
   const end = argv.indexOf('--');
