@@ -1,5 +1,5 @@
 /** The table of simulated commands, by program name. Each file implements one program or a few closely related ones. */
-import { portProbeScript } from '../../src/clients/linux/port-probe.ts';
+import { portProbeScript } from '../../src/stages/os-patching/clients/port-probe.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import type { SimProgram } from '../hosts/process.ts';
 import type { SimCommandResult } from '../hosts/process-types.ts';

@@ -47,7 +47,7 @@ import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
 import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
 import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
 import { resolvesNameQuery } from '../../src/clients/linux/name-resolution.ts';
-import { reachesPortQuery } from '../../src/clients/linux/port-probe.ts';
+import { reachesPortQuery } from '../../src/stages/os-patching/clients/port-probe.ts';
 import { deviceNumberQuery } from '../../src/clients/linux/devices.ts';
 import { scriptSyntaxErrorQuery } from '../../src/stages/pve/clients/web-interface.ts';
 import { diskSizesQuery } from '../../src/stages/pve/clients/disk-sizes.ts';

@@ -1,6 +1,6 @@
 /** Detects an outage of the servers whose shares a machine uses. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { reachesPortQuery } from '../../../clients/linux/port-probe.ts';
+import { reachesPortQuery } from '../clients/port-probe.ts';
 import { isPortAnswering } from '../../../clients/linux/service-check.ts';
 import { maxShareServers } from '../../../clients/linux/share-mounts.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';

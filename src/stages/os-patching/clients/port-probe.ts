@@ -1,7 +1,7 @@
 /** Tests whether a machine can open a TCP connection. It uses bash, because a minimal Debian has no netcat. */
-import type { ServerAddress } from '../../ports/net.ts';
-import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
-import { rawQuery, type Query } from '../core/query.ts';
+import type { ServerAddress } from '../../../ports/net.ts';
+import { commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
+import { rawQuery, type Query } from '../../../clients/core/query.ts';
 
 export const portProbeScript = ': >"/dev/tcp/$1/$2"';
 
