@@ -127,6 +127,7 @@ for (const [what, inside, nas] of [
   ['still answers', fstab('x-systemd.automount'), 'services: [smbd.service]'],
   ['answers only the client', shareByName, 'services: [smbd.service]'],
   ['is down, but its share is only mounted by hand', fstab('noauto'), 'services: []'],
+  ['is the client itself, as localhost', shareByName.replace('nas', 'localhost'), 'services: []'],
 ] as const)
   test(`a broken client is rolled back if its file server ${what}`, async () => {
     const log = await breakClient(inside, [], '111: { running: true, interruptions: 2, snapshots: 0 }', nas);
