@@ -36,7 +36,10 @@ export async function tryCommand(argv: readonly [string, ...string[]], options: 
  * @throws Error with the last lines of output if the program fails.
  */
 export async function run(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<string> {
-  const outcome = await tryCommand(argv, options);
+  return getStdoutOrThrow(argv, await tryCommand(argv, options));
+}
+
+export function getStdoutOrThrow(argv: readonly string[], outcome: CommandOutcome): string {
   if (outcome.exitCode === 0) return outcome.stdout;
   const output = `${outcome.stdout}\n${outcome.stderr}`.trim().split('\n').slice(-15).join('\n');
   throw new Error(`${argv.join(' ')} failed with exit code ${outcome.exitCode}:\n${output}`);

@@ -164,7 +164,7 @@ async function downloadProofDependencies(
       break;
     case 'loaders':
     case 'quick-boot':
-      await (await import('./proofs/loaders/tools.ts')).prepareEmulatorTools(suite);
+      await (await import('./vm/tools.ts')).prepareEmulatorTools(suite);
       if (command === 'quick-boot') await (await import('./proofs/quick-boot/disk.ts')).nodeDisk(suite);
       break;
     case 'systems': {

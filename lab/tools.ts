@@ -92,6 +92,22 @@ async function downloadToolPackages(archives: string, lists: string): Promise<vo
   }
 }
 
+/** Returns the cached folder for these inputs. If there is none, `build` fills an empty folder, which is deleted if it fails. */
+export async function buildIntoCache(name: string, inputs: readonly string[], build: (fresh: string) => Promise<void>): Promise<string> {
+  const folder = join(cacheFolder, `${name}-${hashOf(inputs)}`);
+  if (await exists(folder)) return folder;
+  const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
+  await mkdir(fresh, { recursive: true });
+  try {
+    await build(fresh);
+  } catch (error) {
+    await run(['rm', '-rf', '--one-file-system', fresh]);
+    throw error;
+  }
+  await keep(fresh, folder);
+  return folder;
+}
+
 /** Moves a finished folder into the cache. If another run was faster, that run's folder is kept and this one is deleted. */
 export async function keep(fresh: string, folder: string): Promise<void> {
   try {

@@ -8,6 +8,7 @@ import { mkdir } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { Server, Socket } from 'node:net';
+import { readLengthPrefixedMessages } from '../length-prefixed.ts';
 
 export interface CommandReply {
   readonly exitCode: number;
@@ -40,11 +41,8 @@ export async function serveCommandSocket(folder: string, listener: CommandSocket
   await mkdir(folder, { recursive: true });
   const server = createServer((socket) => {
     const killed = new AbortController();
-    let request = Buffer.alloc(0);
-    socket.on('data', (part: Buffer) => {
-      request = Buffer.concat([request, part]);
-      if (request.length < 4 || request.length < 4 + request.readUInt32BE()) return;
-      handleRequest(parseLengthPrefixedStrings(request.subarray(4)), listener, socket, killed.signal)
+    readLengthPrefixedMessages(socket, (request) => {
+      handleRequest(request, listener, socket, killed.signal)
         .catch((error: unknown) => ({ exitCode: 255, stdout: '', stderr: `lab: ${String(error)}\n` }))
         .then(async ({ exitCode, stdout, stderr }) => {
           await sendOutput(socket, 'stdout', Buffer.from(stdout));
@@ -62,16 +60,6 @@ export async function serveCommandSocket(folder: string, listener: CommandSocket
     server.listen(join(folder, 'cluster.sock'), resolve);
   });
   return server;
-}
-
-function parseLengthPrefixedStrings(bytes: Buffer): readonly string[] {
-  const found: string[] = [];
-  for (let position = 0; position < bytes.length;) {
-    const end = position + 4 + bytes.readUInt32BE(position);
-    found.push(bytes.toString('utf8', position + 4, end));
-    position = end;
-  }
-  return found;
 }
 
 async function handleRequest(

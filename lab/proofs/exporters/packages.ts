@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../command.ts';
-import { downloadSuitePackages } from '../loaders/tools.ts';
+import { downloadSuitePackages } from '../../vm/tools.ts';
 import type { Suite } from '../../suite.ts';
 import { cacheFolder, exists, hashOf, keep } from '../../tools.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { parseGrubEntries, getSystemdBootEntry } from '../../../src/stages/pve/clients/boot/kernel-trial.ts';
 import { run } from '../../command.ts';
 import { buildLvmPhysicalVolume } from './lvm.ts';
-import type { EmulatorTools } from './tools.ts';
+import type { EmulatorTools } from '../../vm/tools.ts';
 
 export const fakeKernelReleases = { before: '6.14.11-4-pve', fresh: '6.17.4-2-pve' } as const;
 

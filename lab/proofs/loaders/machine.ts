@@ -4,10 +4,7 @@ import { setTimeout } from 'node:timers/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { stretchTimeoutMs } from '../../machine-load.ts';
-import type { EmulatorTools } from './tools.ts';
-
-/** cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel. */
-export const emulatedCpuModel = 'qemu64,-cx16';
+import { buildQemuCommand, type EmulatorTools } from '../../vm/tools.ts';
 
 const bootTimeoutMs = 120_000;
 const pollIntervalMs = 200;
@@ -49,17 +46,16 @@ export async function runEmulatorUntil<T>(
   folder: string,
   disks: readonly string[],
   variables: string,
-  { machine, env }: EmulatorTools,
+  tools: EmulatorTools,
   timeMs: number,
   readResult: (text: string) => T | undefined,
 ): Promise<T> {
   const serial = join(folder, 'serial.txt');
   await rm(serial, { force: true });
   const flash = (unit: number, file: string, more = '') => ['-drive', `if=pflash,format=raw,unit=${unit}${more},file=${file}`];
-  const argv = [
-    ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-    ...['-machine', 'q35', '-cpu', emulatedCpuModel, '-m', '512', '-display', 'none', '-nodefaults', '-serial', `file:${serial}`],
-    ...flash(0, join(machine, 'usr/share/OVMF/OVMF_CODE_4M.fd'), ',readonly=on'),
+  const [program, ...argv] = [
+    ...buildQemuCommand(tools, 512, serial),
+    ...flash(0, join(tools.machine, 'usr/share/OVMF/OVMF_CODE_4M.fd'), ',readonly=on'),
     ...flash(1, variables),
     ...disks.flatMap((disk, position) => [
       '-drive',
@@ -68,7 +64,7 @@ export async function runEmulatorUntil<T>(
       `virtio-blk-pci,drive=disk${position}`,
     ]),
   ];
-  const emulator = execa(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, reject: false, stdin: 'ignore' });
+  const emulator = execa(program, argv, { env: tools.env, reject: false, stdin: 'ignore' });
   try {
     for (let waitedMs = 0; waitedMs < stretchTimeoutMs(timeMs); waitedMs += pollIntervalMs) {
       await setTimeout(pollIntervalMs);

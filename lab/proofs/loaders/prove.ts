@@ -8,7 +8,7 @@ import type { Verdict } from '../../verification/verdict.ts';
 import { createEfiVariablesFile, buildGrubDisk, grubLayouts, buildSystemdBootDisk } from './disk.ts';
 import { powerCycleEmulator } from './machine.ts';
 import { bootLoaderOutcomes, type BootLoaderOutcomeRow } from './outcomes.ts';
-import { prepareEmulatorTools, type EmulatorTools } from './tools.ts';
+import { prepareEmulatorTools, type EmulatorTools } from '../../vm/tools.ts';
 
 /** Prints one line for each loader and compares the results with `outcomes.json`. */
 export async function proveLoaders(suite: Suite, record: boolean): Promise<readonly Verdict[]> {

@@ -10,8 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { run } from '../../command.ts';
-import { emulatedCpuModel } from '../loaders/machine.ts';
-import { prepareEmulatorTools, downloadSuitePackages } from '../loaders/tools.ts';
+import { buildQemuCommand, prepareEmulatorTools, downloadSuitePackages } from '../../vm/tools.ts';
 import { spawnWithHighPriority } from '../../machine-load.ts';
 import { bootstrap } from '../../rootfs.ts';
 import { pollUntil } from '../../hosts/ssh.ts';
@@ -114,20 +113,19 @@ export class EmulatedVm implements GuestOperatingSystem {
   switchOn(): Promise<void> {
     return this.#next(async () => {
       this.boots++;
-      const { machine, env } = await prepareEmulatorTools(this.suite);
-      const argv = [
-        ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
-        ...['-machine', 'q35', '-accel', 'tcg', '-cpu', emulatedCpuModel, '-smp', '1', '-m', '512', '-display', 'none', '-nodefaults'],
+      const tools = await prepareEmulatorTools(this.suite);
+      const [program, ...argv] = [
+        ...buildQemuCommand(tools, 512, join(this.folder, 'serial')),
         ...['-kernel', join(this.disk, 'kernel'), '-initrd', join(this.disk, 'initrd'), '-append', kernelCommandLine],
-        ...['-drive', `file=${join(this.folder, 'disk')},format=raw,if=virtio`, '-serial', `file:${join(this.folder, 'serial')}`],
+        ...['-drive', `file=${join(this.folder, 'disk')},format=raw,if=virtio`],
         ...['-netdev', 'user,id=net', '-device', 'virtio-net-pci,netdev=net,romfile=', '-device', 'virtio-serial'],
         ...['-chardev', `socket,id=agent,path=${this.socket},server=on,wait=off`],
         ...['-device', 'virtserialport,chardev=agent,name=org.qemu.guest_agent.0'],
       ];
       const outputFile = await open(join(this.folder, 'screen'), 'a');
       // proxroll's timeouts for a guest agent assume a VM that runs at a normal speed, which a small share of a core cannot provide.
-      this.#machine = spawnWithHighPriority(join(machine, 'usr/bin/qemu-system-x86_64'), argv, {
-        env,
+      this.#machine = spawnWithHighPriority(program, argv, {
+        env: tools.env,
         stdio: ['ignore', outputFile.fd, outputFile.fd],
       });
       this.#machine.once('exit', () => void outputFile.close());

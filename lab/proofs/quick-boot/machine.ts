@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../../command.ts';
 import { buildEfiPartition, createEfiVariablesFile, buildGrubImage, assembleDiskImage } from '../loaders/disk.ts';
 import { runEmulatorUntil } from '../loaders/machine.ts';
-import type { EmulatorTools } from '../loaders/tools.ts';
+import type { EmulatorTools } from '../../vm/tools.ts';
 import { uuid, type NodeDisk } from './disk.ts';
 
 /** Three boots need a minute of CPU time, and on a busy machine they may get only a small share of a core. */

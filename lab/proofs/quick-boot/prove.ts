@@ -4,7 +4,7 @@
  */
 import { parseGrubCommandLine, buildKexecLoadCommand } from '../../../src/stages/pve/clients/boot/kexec.ts';
 import { withTemporaryFolder } from '../loaders/prove.ts';
-import { prepareEmulatorTools, type EmulatorTools } from '../loaders/tools.ts';
+import { prepareEmulatorTools, type EmulatorTools } from '../../vm/tools.ts';
 import { formatVerdicts } from '../../verification/report.ts';
 import type { Suite } from '../../suite.ts';
 import type { Verdict } from '../../verification/verdict.ts';

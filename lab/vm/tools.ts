@@ -2,13 +2,12 @@
  * This file provides QEMU, its firmware, and the programs that create file system images. Like the lab's other tools, they are
  * extracted from Debian packages. The boot loaders come from the Debian release under test.
  */
-import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from '../../command.ts';
-import { findDebianMirror } from '../../rootfs.ts';
-import type { Suite } from '../../suite.ts';
-import { cacheFolder, exists, keep } from '../../tools.ts';
+import { run } from '../command.ts';
+import { findDebianMirror } from '../rootfs.ts';
+import type { Suite } from '../suite.ts';
+import { buildIntoCache } from '../tools.ts';
 
 const machinePackages = ['qemu-system-x86', 'ovmf', 'grub-common', 'mtools', 'dosfstools', 'btrfs-progs', 'fdisk', 'libfdisk1'];
 const loaderPackages = ['grub-efi-amd64-bin', 'systemd-boot-efi'];
@@ -33,22 +32,28 @@ export async function prepareEmulatorTools(suite: Suite): Promise<EmulatorTools>
   return { machine, loaders, env: { LD_LIBRARY_PATH: libraries, MTOOLS_SKIP_CHECK: '1' } };
 }
 
-async function extractIntoCache(name: string, made: string, download: (archives: string) => Promise<void>): Promise<string> {
-  const hash = createHash('sha256')
-    .update([made, ...machinePackages, ...loaderPackages].join('\0'))
-    .digest('hex')
-    .slice(0, 12);
-  const folder = join(cacheFolder, `loaders-${name}-${hash}`);
-  if (await exists(folder)) return folder;
-  const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
-  const archives = join(fresh, 'archives');
-  await mkdir(archives, { recursive: true });
-  await download(archives);
-  for (const archive of await readdir(archives))
-    if (archive.endsWith('.deb')) await run(['dpkg-deb', '-x', join(archives, archive), fresh]);
-  await rm(archives, { recursive: true });
-  await keep(fresh, folder);
-  return folder;
+/** cx16 is disabled because QEMU 7.2 sometimes corrupts the flags after cmpxchg16b, which crashes the kernel. */
+const cpuModel = 'qemu64,-cx16';
+
+/** Returns the start of QEMU's command line: a PC with one emulated CPU and no devices but a serial port, which writes to a file. */
+export function buildQemuCommand({ machine }: EmulatorTools, memoryMib: number, serialFile: string): readonly [string, ...string[]] {
+  return [
+    join(machine, 'usr/bin/qemu-system-x86_64'),
+    ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
+    ...['-machine', 'q35', '-accel', 'tcg', '-cpu', cpuModel, '-m', String(memoryMib)],
+    ...['-display', 'none', '-nodefaults', '-serial', `file:${serialFile}`],
+  ];
+}
+
+function extractIntoCache(name: string, made: string, download: (archives: string) => Promise<void>): Promise<string> {
+  return buildIntoCache(`loaders-${name}`, [made, ...machinePackages, ...loaderPackages], async (fresh) => {
+    const archives = join(fresh, 'archives');
+    await mkdir(archives);
+    await download(archives);
+    for (const archive of await readdir(archives))
+      if (archive.endsWith('.deb')) await run(['dpkg-deb', '-x', join(archives, archive), fresh]);
+    await rm(archives, { recursive: true });
+  });
 }
 
 /** Downloads the emulator packages and those of their dependencies that are not installed on this machine. */
