@@ -1,35 +1,87 @@
-/** What upgrades and snapshots of guests take from the local storages under them. */
+/** Finds the volumes of guests in the pools under them, and keeps each pool's usage in step with its volumes. */
+import type { SimGuest, SimGuestDisk } from '../guests/guest.ts';
 import type { SimGuests } from '../guests/lifecycle.ts';
+import { SimVolume } from '../guests/volume.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimHosts } from '../world/environment.ts';
 import type { SimStorages } from './storages.ts';
 
-interface PoolWorld extends SimHosts {
+export interface PoolWorld extends SimHosts {
   readonly guests: SimGuests;
   readonly storages: SimStorages;
 }
 
-/** Unpacked packages take three times the size of their archives. */
-const writtenShare: Readonly<Record<string, number | undefined>> = { fetch: 1, upgrade: 3 };
+export interface PoolVolume {
+  readonly guest: SimGuest;
+  readonly disk: SimGuestDisk;
+  readonly volume: SimVolume;
+  readonly node: SimNode;
+  readonly storage: string;
+  /** The type of the storage. */
+  readonly type: string;
+}
 
-/** Writes each guest's downloads and upgrades to the storage of its first disk, and notes those that fill it. */
-export function trackPoolUsage(world: PoolWorld): void {
-  const written = new Set<string>();
-  world.log.listen(({ event }) => {
-    if (event.type !== 'apt.started') return;
-    const share = writtenShare[event.what];
-    if (share === undefined) return;
-    const guest = world.guests.all.find(({ inside }) => inside?.name === event.node);
-    const storage = world.storages.all.find(({ id }) => id === guest?.disks[0]?.storage);
-    if (guest?.inside === undefined || storage === undefined || storage.shared || storage.type === 'lvm') return;
-    const fresh = guest.inside.apt.pending.filter(({ name, to }) => !written.has(`${event.node} ${event.what} ${name} ${to}`));
-    for (const { name, to } of fresh) written.add(`${event.node} ${event.what} ${name} ${to}`);
-    const bytes = share * fresh.reduce((sum, update) => sum + update.bytes, 0);
-    if (bytes > 0 && !world.storages.write(storage.id, world.node(guest.node), bytes))
-      world.storages.overflows.push(`the upgrade of ${guest.title} filled storage ${storage.id} on ${guest.node}`);
+/** Lists the volumes that a snapshot of the guest includes. The first has its operating system. */
+export function listGuestVolumes(world: PoolWorld, guest: SimGuest): readonly PoolVolume[] {
+  const getType = ({ storage }: SimGuestDisk): string => world.storages.find(storage)?.type ?? '';
+  const disks = guest.disks.filter(({ key, volume }) => !key.startsWith('unused') && !/^iso\/|cloudinit/.test(volume));
+  const [largestZvol] = disks.filter((disk) => getType(disk) === 'zfspool').sort((a, b) => b.bytes - a.bytes);
+  return disks.map((disk) => {
+    const id = `${disk.storage}:${disk.volume}`;
+    const volume = guest.volumes.get(id) ?? createVolume(disk, disk === largestZvol ? guest.spec.thickDataBytes : undefined);
+    const found = { guest, disk, volume, node: world.node(guest.node), storage: disk.storage, type: getType(disk) };
+    // The initial usage of a pool already includes the snapshots that a guest starts with.
+    if (guest.volumes.has(id)) changeVolume(world, found, () => followListedSnapshots(found));
+    else followListedSnapshots(found);
+    guest.volumes.set(id, volume);
+    return found;
   });
 }
 
-export function getThinMetadataPercent({ spec }: SimNode, storage: string): number {
-  return spec.thinMetadataPercent?.[storage] ?? 1.5;
+/** Lists the volumes that a node has on storages of one type. */
+export function listNodeVolumes(world: PoolWorld, node: SimNode, type: 'lvmthin' | 'zfspool'): readonly PoolVolume[] {
+  return world.guests.on(node.name).flatMap((guest) => listGuestVolumes(world, guest).filter((found) => found.type === type));
+}
+
+/** Changes a volume, and takes the difference in its size from its pool, or returns it. */
+export function changeVolume({ storages }: PoolWorld, { volume, storage, node, type }: PoolVolume, change: () => unknown): void {
+  const bytesBefore = volume.allocatedBytes;
+  change();
+  const bytes = volume.allocatedBytes - bytesBefore;
+  // A volume on thick LVM has all its space from the start.
+  if (bytes === 0 || type === 'lvm' || (bytes < 0 && storages.getPool(storage, node).hasWaitingWriter)) return;
+  storages.write(storage, node, bytes, 'volume');
+}
+
+/** Restores the guest's operating system if this volume holds it. The lab's real one is restored only once, when the rollback ends. */
+export function restoreSystem({ guest, disk }: PoolVolume, snapshot: string): void {
+  if (guest.disks[0] === disk && (guest.lock !== 'rollback' || guest.keepSystem === undefined)) guest.saved.get(snapshot)?.();
+}
+
+function createVolume({ volume, bytes }: SimGuestDisk, thickDataBytes: number | undefined): SimVolume {
+  // The volume ID of a linked clone has its base before a slash.
+  const name = volume.split('/').at(-1) ?? volume;
+  return thickDataBytes === undefined
+    ? new SimVolume(name, bytes, 0)
+    : new SimVolume(name, thickDataBytes, Math.max(thickDataBytes, bytes));
+}
+
+/** A world's description, or a test, lists snapshots without running the storage's commands. */
+function followListedSnapshots({ guest, volume, type }: PoolVolume): void {
+  const external = type === 'zfspool' ? guest.externalSnapshots : [];
+  const listExternalAfter = (previous: string | undefined): readonly string[] =>
+    external
+      .filter(({ newerThan }) => newerThan.filter((name) => guest.snapshots.includes(name)).at(-1) === previous)
+      .map(({ name }) => name);
+  const names = [...listExternalAfter(undefined), ...guest.snapshots.flatMap((name) => [name, ...listExternalAfter(name)])];
+  for (const name of volume.listedNames) {
+    if (names.includes(name)) continue;
+    volume.listedNames.delete(name);
+    volume.deleteSnapshot(name);
+  }
+  for (const name of names) {
+    if (volume.listedNames.has(name) || guest.incomplete.has(name)) continue;
+    volume.listedNames.add(name);
+    if (volume.findSnapshot(name) === undefined) volume.takeSnapshot(name);
+  }
 }

@@ -2,6 +2,7 @@
 import { listGuestAddresses } from '../guests/guest.ts';
 import { resolveHost } from '../hosts/host-names.ts';
 import type { SimNode } from '../hosts/node.ts';
+import type { SimTimers } from '../runtime/timers.ts';
 import { GiB } from '../world/spec.ts';
 import type { StorageSpec, WorldSpec } from '../world/spec.ts';
 
@@ -22,6 +23,18 @@ export interface SimStorage {
   refusesDeletion: boolean;
 }
 
+/** The state of a storage on one node, or of a shared one. */
+export interface SimPoolState {
+  /** A thin pool's metadata has become read-only, or a ZFS pool is suspended. */
+  isUnhealthy: boolean;
+  /** Only a thin pool has metadata. */
+  metadataPercent: number;
+  /** Another guest's writes are queued, and take the blocks that a volume frees. */
+  hasWaitingWriter: boolean;
+  /** When anything but a guest's upgrade or snapshot last took space, or a fault changed the pool. */
+  disturbedAtMs: number;
+}
+
 /** Storages of these types are always shared. */
 export const sharedStorageTypes: ReadonlySet<string> = new Set([
   'iscsi',
@@ -40,6 +53,8 @@ export class SimStorages {
   readonly #byId: ReadonlyMap<string, SimStorage>;
   /** The net bytes written during the simulation, by `NODE/STORAGE`, or by the name of a shared storage. */
   readonly #written = new Map<string, number>();
+  readonly #pools = new Map<string, SimPoolState>();
+  readonly #timers: SimTimers;
   /** The time of the last broadcast of a lost storage, by `NODE/STORAGE`. pmxcfs keeps that row for five minutes. */
   readonly lastBroadcastsMs = new Map<string, number>();
   /** Returns whether a guest is running. The world sets this once its guests exist. */
@@ -49,7 +64,8 @@ export class SimStorages {
   /** Describes each upgrade of a guest that has filled a storage. */
   readonly overflows: string[] = [];
 
-  constructor(world: WorldSpec) {
+  constructor(world: WorldSpec, timers: SimTimers) {
+    this.#timers = timers;
     const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...world.storages };
     this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec, world));
     this.#byId = new Map(this.all.map((storage) => [storage.id, storage]));
@@ -83,12 +99,31 @@ export class SimStorages {
     return { totalBytes, usedBytes: Math.min(totalBytes, Math.max(0, usedBytes)) };
   }
 
+  getFreeBytes(id: string, node: SimNode): number {
+    const { totalBytes, usedBytes } = this.getUsage(id, node);
+    return totalBytes - usedBytes;
+  }
+
+  getPool(id: string, node: SimNode): SimPoolState {
+    const key = this.#getUsageKey(id, node);
+    const metadataPercent = node.spec.thinMetadataPercent?.[id] ?? 1.5;
+    const pool = this.#pools.get(key) ?? {
+      isUnhealthy: false,
+      metadataPercent,
+      hasWaitingWriter: false,
+      disturbedAtMs: Number.NEGATIVE_INFINITY,
+    };
+    this.#pools.set(key, pool);
+    return pool;
+  }
+
   /**
    * Allocates space on a storage, or frees it if `bytes` is negative.
    *
    * @returns False if the storage is now full.
    */
-  write(id: string, node: SimNode, bytes: number): boolean {
+  write(id: string, node: SimNode, bytes: number, by: 'volume' | 'other' = 'other'): boolean {
+    if (by === 'other' && bytes > 0) this.getPool(id, node).disturbedAtMs = this.#timers.now();
     const key = this.#getUsageKey(id, node);
     const { totalBytes, usedBytes } = this.getUsage(id, node);
     this.#written.set(key, (this.#written.get(key) ?? 0) + bytes);

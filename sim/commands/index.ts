@@ -27,6 +27,7 @@ import { simulateDpkgQuery } from './packages/dpkg-query.ts';
 import { simulateMetricsProbe } from './services/exporters.ts';
 import { simulateFind } from './files/find.ts';
 import { simulateShareProbe } from './storage/share-probe.ts';
+import { simulateLvcreate, simulateLvmconfig, simulateLvremove } from './storage/lvm.ts';
 import { simulateLvs } from './storage/lvs.ts';
 import { simulateFindmnt } from './storage/findmnt.ts';
 import {
@@ -126,6 +127,9 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   install: simulateInstallCommand,
   kexec: simulateKexec,
   ls: simulateLs,
+  lvcreate: simulateLvcreate,
+  lvmconfig: simulateLvmconfig,
+  lvremove: simulateLvremove,
   lvs: simulateLvs,
   lsblk: simulateLsblk,
   mkdir: simulateMkdir,

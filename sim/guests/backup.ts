@@ -7,6 +7,7 @@
  * guest cannot be unlocked. Notifications are not simulated.
  */
 import { getArchiveBytes, type SimBackup } from '../cluster/backups.ts';
+import { listGuestVolumes, type PoolVolume } from '../cluster/pools.ts';
 import { selectPrunedBackups, type Retention } from '../cluster/retention.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import type { SimNode } from '../hosts/node.ts';
@@ -15,6 +16,7 @@ import { startClientWork } from '../services/client-work.ts';
 import type { BackupOwner } from '../world/events.ts';
 import { MiB } from '../world/spec.ts';
 import type { SimGuest } from './guest.ts';
+import { deleteVolumeSnapshots, snapshotVolumes } from './volume-snapshots.ts';
 
 export type BackupMode = 'snapshot' | 'suspend' | 'stop';
 
@@ -203,12 +205,21 @@ export class GuestBackup {
     const guest = this.#guest;
     if (guest.snapshots.includes(temporarySnapshot)) this.#info('found old vzdump snapshot (force removal)');
     this.#info("create storage snapshot 'vzdump'");
+    const leftovers = this.#listVolumes().filter(({ volume }) => volume.findSnapshot(temporarySnapshot) !== undefined);
     guest.snapshots = [...guest.snapshots.filter((name) => name !== temporarySnapshot), temporarySnapshot];
     guest.incomplete.set(temporarySnapshot, 'prepare');
     this.#setLock('snapshot');
     await this.#worker.sleep(this.#world.latencies.snapshotMs);
+    await deleteVolumeSnapshots(this.#worker, leftovers, temporarySnapshot, true);
+    const error = await snapshotVolumes(this.#worker, this.#listVolumes(), temporarySnapshot);
     guest.incomplete.delete(temporarySnapshot);
+    if (error !== undefined) guest.snapshots = guest.snapshots.filter((name) => name !== temporarySnapshot);
     this.#setLock('backup');
+    if (error !== undefined) throw new BackupError(error);
+  }
+
+  #listVolumes(): readonly PoolVolume[] {
+    return listGuestVolumes(this.#world, this.#guest).filter(({ disk }) => this.#guest.backedUpDisks.includes(disk));
   }
 
   async #freeze(): Promise<void> {
@@ -312,7 +323,7 @@ export class GuestBackup {
     const guest = this.#guest;
     try {
       if (guest.lock === 'backup' || guest.lockedForSnapshot === temporarySnapshot) this.#setLock(undefined);
-      if (usesSnapshot && guest.lock === undefined) await this.#deleteSnapshot();
+      if (usesSnapshot && guest.lock === undefined && guest.snapshots.includes(temporarySnapshot)) await this.#deleteSnapshot();
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       if (!this.#isDead) this.#worker.log(usesSnapshot ? `snapshot 'vzdump' was not (fully) removed - ${error.message}` : error.message);
@@ -327,6 +338,7 @@ export class GuestBackup {
     this.#setLock('snapshot-delete');
     await this.#worker.sleep(this.#world.latencies.snapshotMs);
     this.#requireQuorum();
+    await deleteVolumeSnapshots(this.#worker, this.#listVolumes(), temporarySnapshot, true);
     guest.incomplete.delete(temporarySnapshot);
     guest.snapshots = guest.snapshots.filter((name) => name !== temporarySnapshot);
     this.#setLock(undefined);

@@ -4,6 +4,7 @@ import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
 import type { GuestStopCause } from './stop-causes.ts';
+import type { SimVolume } from './volume.ts';
 
 /** `io-error` means that QEMU has paused the VM because a write failed. */
 export type GuestRunState = 'running' | 'stopped' | 'paused' | 'io-error';
@@ -60,6 +61,8 @@ export class SimGuest {
   readonly startMs: number | undefined;
   readonly ha: HaResourceSpec | undefined;
   disks: readonly SimGuestDisk[];
+  /** What the storages know about its disks, by volume ID. `listGuestVolumes` fills this. */
+  readonly volumes = new Map<string, SimVolume>();
   shutdownMs: number | 'never' | undefined;
   /** Called whenever the configuration file is written or moved. */
   onConfigWrite: (() => void) | undefined;
@@ -159,6 +162,7 @@ export class SimGuest {
     readonly spec: GuestSpec,
     /** How many guests had this VMID before. Each gets its own MAC address. */
     readonly generation = 0,
+    mainStorageType = 'dir',
   ) {
     this.kind = spec.kind ?? 'qemu';
     this.losesServices = spec.inside?.losesServices ?? [];
@@ -193,7 +197,7 @@ export class SimGuest {
     this.#damaged = spec.damaged === true;
     this.#lock = spec.lock;
     this.#extra = spec.config ?? {};
-    this.disks = [...buildMainDisks(this.kind, vmid, spec), ...parseExtraDisks(this.#extra)];
+    this.disks = [...buildMainDisks(this.kind, vmid, spec, mainStorageType), ...parseExtraDisks(this.#extra)];
   }
 
   /** Converts the ages of replicas from the spec into simulated times. */
@@ -415,13 +419,14 @@ export class SimGuest {
 /** Every VM configuration contains these planted secrets, and an invariant checks that they never leak. */
 const secretLines = '#root password%3A planted-note-7f3a\ncipassword: planted-cipassword-5e1d\n';
 
-function buildMainDisks(kind: 'qemu' | 'lxc', vmid: number, spec: GuestSpec): SimGuestDisk[] {
+function buildMainDisks(kind: 'qemu' | 'lxc', vmid: number, spec: GuestSpec, storageType: string): SimGuestDisk[] {
   const bytes = spec.diskBytes ?? 8 * GiB;
   if (bytes === 0) return [];
   const storage = spec.storage ?? 'shared';
   const key = kind === 'qemu' ? 'scsi0' : 'rootfs';
   if (spec.config?.[key] !== undefined) return [];
-  return [{ key, storage, volume: `${vmid}/vm-${vmid}-disk-0.raw`, bytes }];
+  const name = `${kind === 'lxc' && storageType === 'zfspool' ? 'subvol' : 'vm'}-${vmid}-disk-0`;
+  return [{ key, storage, volume: storageType === 'lvmthin' || storageType === 'zfspool' ? name : `${vmid}/${name}.raw`, bytes }];
 }
 
 /** Returns the disks defined in the additional configuration lines. */

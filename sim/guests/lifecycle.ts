@@ -163,7 +163,7 @@ export class SimGuests {
 
   /** Lets a paused VM continue. */
   resume(guest: SimGuest): void {
-    if (guest.status === 'paused') this.#change(guest, 'running');
+    if (guest.status === 'paused' || guest.status === 'io-error') this.#change(guest, 'running');
   }
 
   /** Boots the guest's operating system with the packages installed since its last start. */

@@ -3,6 +3,7 @@ import type { SimGuest } from './guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { getFileMode, getSnippetPath } from '../hosts/paths.ts';
 import type { SimStorages } from '../cluster/storages.ts';
+import { volumeGroup } from '../cluster/thin-pool.ts';
 
 interface StorageWorld {
   readonly storages: SimStorages;
@@ -11,6 +12,8 @@ interface StorageWorld {
 /** Returns the error that starting the guest on this node would produce, if any. */
 export function findGuestStartError(world: StorageWorld, guest: SimGuest, node: SimNode): string | undefined {
   const lines = guest.configLines;
+  const missing = [...guest.volumes.values()].find(({ missingFor }) => missingFor !== undefined);
+  if (missing !== undefined) return `no such logical volume ${volumeGroup}/${missing.name}`;
   return (
     checkHookScript(world, guest, node, lines['hookscript']) ??
     (guest.kind === 'qemu' ? checkCpuCount(node, lines) : checkHostPaths(node, lines))

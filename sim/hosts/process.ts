@@ -5,6 +5,7 @@ import type { SimCluster } from '../cluster/cluster.ts';
 import type { KillCause, RunningProcess } from './process-types.ts';
 
 export class SimProcess implements RunningProcess {
+  readonly startedAtMs: number;
   stdout = '';
   stderr = '';
   /** Long-running programs set this callback to react to being killed. */
@@ -23,7 +24,9 @@ export class SimProcess implements RunningProcess {
     readonly node: SimNode,
     readonly argv: Argv,
     readonly stdin: string,
-  ) {}
+  ) {
+    this.startedAtMs = world.timers.now();
+  }
 
   /** Prints each line to stdout, followed by a newline. */
   out(...lines: readonly string[]): void {

@@ -43,7 +43,8 @@ import { checkStoppedGuestsPlanned } from './approved-plan.ts';
 import { checkBlockingAlertsRespected } from './alerts.ts';
 import { checkDnsStaysAvailable } from './dns.ts';
 import { checkProtectionsKept, checkReleaseKept } from './protections.ts';
-import { checkPoolsNotFilled, checkVotesStayRouted } from './underneath.ts';
+import { checkVotesStayRouted } from './underneath.ts';
+import { checkDisksKept, checkPoolsNotFilled } from './disks.ts';
 import { checkHaRollbacks } from './ha-rollbacks.ts';
 import { checkSnapshotLeftoversReported } from './snapshots.ts';
 import { checkNoFailedKernelBooted } from './bad-updates.ts';
@@ -121,7 +122,8 @@ export const invariants: readonly Invariant[] = [
   { number: 45, name: 'no machine gets a rejected version, or its turn fails', findViolation: checkNoRejectedVersionInstalled },
   { number: 46, name: 'no node boots a kernel that has failed on another', findViolation: checkNoFailedKernelBooted },
   { number: 47, name: 'no vote is cut off by stopping its router', findViolation: checkVotesStayRouted },
-  { number: 48, name: 'no snapshot or upgrade of a guest fills its pool', findViolation: checkPoolsNotFilled },
+  { number: 48, name: "the run's writes fill no pool that had room", findViolation: checkPoolsNotFilled },
+  { number: 49, name: "every guest's disks exist, or can be recreated from a snapshot", findViolation: checkDisksKept },
   { number: 50, name: 'a new kernel waits for the timer and for the lead node', findViolation: checkKernelWaitsKept },
   { number: 52, name: 'damage from a restart is never reported as success', findViolation: checkRestartDamageReported },
   { number: 55, name: 'the report of an ended run says what happened', findViolation: checkReportMatchesRun },

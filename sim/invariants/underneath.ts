@@ -1,5 +1,4 @@
-/** Checks what Proxmox VE's configuration does not show: the guests that route the cluster's votes, and the pools under guests. */
-import { getThinMetadataPercent } from '../cluster/pools.ts';
+/** Checks what Proxmox VE's configuration does not show: the guests that route the cluster's votes. */
 import { nodeRebootCauses } from '../guests/stop-causes.ts';
 import { wasShutDownByOperator, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
@@ -31,19 +30,4 @@ export function checkVotesStayRouted({ facts, journal, world, config }: RunHisto
       return `${event.node} was rebooted without guest ${router.through}, which is the router to the quorum device`;
   }
   return undefined;
-}
-
-/** A snapshot and the writes after it take about this much of a thin pool's metadata. */
-const snapshotMetadataPercent = 2;
-
-export function checkPoolsNotFilled({ world, config }: RunHistory): string | undefined {
-  if (config.limits.pool_free_mib === 0) return undefined;
-  for (const command of world.log.commands) {
-    if (command.action !== 'snapshot') continue;
-    const node = world.node(command.node);
-    const isFull = (id: string): boolean => getThinMetadataPercent(node, id) + snapshotMetadataPercent >= 100;
-    const disk = world.guests.find(command.vmid)?.disks.find(({ storage }) => isFull(storage));
-    if (disk !== undefined) return `a snapshot of ${command.machine} filled the metadata of storage ${disk.storage} on ${node.name}`;
-  }
-  return world.storages.overflows[0];
 }

@@ -12,7 +12,7 @@ import type { AdviceAction, AdviceActions } from './action.ts';
 /** These commands only print something. */
 const readOnlyPattern = new RegExp(
   `^(?:${[
-    'apt-cache|apt-get -s|ceph (?:-s|health|mon stat|osd tree|osd pool ls)|chronyc tracking|df|diff|dpkg --audit|getent|journalctl',
+    'apt-cache|apt-get -s|ceph (?:-s|health|mon stat|osd tree|osd pool ls)|chronyc tracking|df|diff|dpkg --audit|getent|journalctl|lvs|zfs (?:holds|list)',
     'proxmox-backup-manager task list|proxmox-boot-tool kernel list|proxroll (?:changes|check|config|plan|resume|run|status|undrain)',
     String.raw`qm agent|\S+ status|systemctl is-system-running|systemd-inhibit --list`,
   ].join('|')})(?: |$)`,
@@ -21,7 +21,8 @@ const readOnlyPattern = new RegExp(
 /** The simulator implements these as it does for proxroll. */
 const simulatedPattern = new RegExp(
   `^(?:${[
-    '(?:qm|pct) (?:start|unlock|delsnapshot)|ha-manager crm-command|dpkg --configure|apt-get update$',
+    '(?:qm|pct) (?:start|unlock|delsnapshot|rollback)|ha-manager crm-command|dpkg --configure|apt-get update$',
+    'lvcreate|zfs (?:destroy|release|rollback)',
     'proxmox-boot-tool (?:refresh|kernel)|systemctl (?:daemon-reload|reset-failed|stop)',
   ].join('|')})`,
 );

@@ -8,7 +8,8 @@ import type { SimProcess } from '../hosts/process.ts';
 import type { PackageSpec } from '../world/spec.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
-import { storeArchive } from './archive-cache.ts';
+import { unpackedBytesPerArchiveByte, writeGradually, type WriteResult } from '../guests/disk-writes.ts';
+import { formatDebFileName, storeArchive } from './archive-cache.ts';
 
 /**
  * Waits for dpkg's lock as `DPkg::Lock::Timeout` does.
@@ -90,23 +91,20 @@ export function getArchiveFileName(pending: SimPendingPackage): string {
   return `${pending.name}=${pending.to}`;
 }
 
-/**
- * Downloads the archives that are not in the cache yet.
- *
- * @returns False if the process was killed.
- */
-export async function downloadArchives(process: SimProcess, packages: readonly SimPendingPackage[]): Promise<boolean> {
+/** Downloads the archives that are not in the cache yet. */
+export async function downloadArchives(process: SimProcess, packages: readonly SimPendingPackage[]): Promise<WriteResult> {
   const { world, node } = process;
   const missing = packages.filter((pending) => !node.apt.fetched.has(getArchiveFileName(pending)));
   const bytes = missing.reduce((sum, pending) => sum + pending.bytes, 0);
-  if (bytes === 0) return true;
+  if (bytes === 0) return 'written';
   for (const [index, { name, to }] of missing.entries())
     process.out(`Get:${index + 1} http://download.proxmox.com/debian/pve ${node.codename} ${name} amd64 ${to}`);
   writeAptStatus(process, 'dl', '1', 0, `Retrieving file 1 of ${missing.length}`);
-  if (!(await process.wait(world.around('apt', (bytes / world.latencies.downloadBytesPerS) * 1000)))) return false;
+  const result = await writeGradually(process, bytes, world.around('apt', (bytes / world.latencies.downloadBytesPerS) * 1000), false);
+  if (result !== 'written') return result;
   for (const pending of missing) storeArchive(node, getArchiveFileName(pending), pending.bytes);
   process.out(`Fetched ${Math.round(bytes / 1000)} kB in ${Math.max(1, Math.round(bytes / world.latencies.downloadBytesPerS))}s`);
-  return true;
+  return 'written';
 }
 
 /**
@@ -142,7 +140,9 @@ export async function installPackages(
       `Unpacking ${pending.name} (${pending.to})${pending.from === undefined ? '' : ` over (${pending.from})`} ...`,
     );
     const nominalMs = pending.kernel === undefined ? world.latencies.packageMs : world.latencies.kernelPackageMs;
-    if (!(await process.wait(world.around('apt', nominalMs)))) return abortInstall(apt);
+    const result = await writeGradually(process, unpackedBytesPerArchiveByte * pending.bytes, world.around('apt', nominalMs), true);
+    if (result === 'killed') return abortInstall(apt);
+    if (result === 'no-space') return failWithFullDisk(process, pending);
     apt.states.set(pending.name, 'iF ').set(triggeredPackage, 'it ');
     process.out(`Setting up ${pending.name} (${pending.to}) ...`);
     reportProgress(pending.name, 'Installing');
@@ -175,6 +175,17 @@ export async function installPackages(
     'E: Sub-process /usr/bin/dpkg returned an error code (1)',
   );
   return 100;
+}
+
+/** dpkg cannot record the failure either, so it counts as interrupted. */
+function failWithFullDisk(process: SimProcess, pending: SimPendingPackage): number {
+  interruptDpkg(process.node.apt);
+  return process.fail(
+    100,
+    `dpkg: error processing archive /var/cache/apt/archives/${formatDebFileName(getArchiveFileName(pending))} (--unpack):`,
+    ` unable to sync file '/usr/lib/${pending.name}.dpkg-new': No space left on device`,
+    'E: Sub-process /usr/bin/dpkg returned an error code (2)',
+  );
 }
 
 /** Writes a line to apt's status file descriptor, in the format of install-progress.cc and acquire.cc. */

@@ -11,6 +11,7 @@ import { cephFaultSyntax } from '../faults/ceph.ts';
 import { guestFaultSyntax } from '../faults/guest.ts';
 import { nodeFaultSyntax } from '../faults/node.ts';
 import { operatorFaultSyntax } from '../faults/operator.ts';
+import { poolFaultSyntax } from '../faults/pool.ts';
 import { regressionFaultSyntax } from '../faults/regression.ts';
 import { releaseFaultSyntax } from '../faults/release.ts';
 import { silentDamageSyntax } from '../faults/silent-damage.ts';
@@ -55,6 +56,7 @@ const syntaxGroups = [
   aptFaultSyntax,
   guestFaultSyntax,
   backupFaultSyntax,
+  poolFaultSyntax,
   operatorFaultSyntax,
   rejectionFaultSyntax,
   releaseFaultSyntax,

@@ -56,6 +56,22 @@ const phrases: readonly PhraseParser[] = [
   ['guest 101 was not moved', /^guest (?<guest>\d+) was not moved$/, matchGuestEvent('migration.failed')],
   ['backup of guest 101 begins', /^backup of guest (?<guest>\d+) begins$/, matchGuestEvent('backup.started')],
   ['backup of guest 101 ends', /^backup of guest (?<guest>\d+) ends$/, matchGuestEvent('backup.ended')],
+  ['rollback of guest 101 begins', /^rollback of guest (?<guest>\d+) begins$/, matchGuestEvent('guest.went-back')],
+  [
+    'a disk of guest 101 is removed',
+    /^a disk of guest (?<guest>\d+) is (removed|recreated)$/,
+    (vmid, what) => (event) => event.type === 'volume' && event.vmid === Number(vmid) && event.exists === (what === 'recreated'),
+  ],
+  [
+    'package libc6 changes in guest 101',
+    /^package (\S+) changes in guest (?<guest>\d+)$/,
+    (name, vmid) => (event) => event.type === 'package.changed' && event.name === name && event.node.split(' ')[1] === vmid,
+  ],
+  [
+    'apt upgrade begins in guest 101',
+    /^apt (fetch|upgrade) begins in guest (?<guest>\d+)$/,
+    (what, vmid) => (event) => event.type === 'apt.started' && event.what === what && event.node.split(' ')[1] === vmid,
+  ],
   ['guest 101 stops', /^guest (?<guest>\d+) stops$/, matchGuestEvent('guest.stopped')],
   [
     'guest 101 starts',

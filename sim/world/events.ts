@@ -70,6 +70,18 @@ export type WorldEvent =
       readonly wasUnderHa: boolean;
       readonly lostMs: number;
     }
+  /** A guest's volume on LVM-thin was removed, or created again. */
+  | { readonly type: 'volume'; readonly vmid: number; readonly title: string; readonly volume: string; readonly exists: boolean }
+  /** The run has asked for a rollback that the storage would refuse. `forMs` is the time since somebody else last changed that storage. */
+  | { readonly type: 'rollback.doomed'; readonly title: string; readonly why: string; readonly forMs: number }
+  /** The run has asked for a snapshot in a thin pool whose metadata has no room for it and the writes after it. */
+  | {
+      readonly type: 'snapshot.fills-metadata';
+      readonly title: string;
+      readonly storage: string;
+      readonly node: string;
+      readonly forMs: number;
+    }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
   /** vzdump has locked the guest. `owner` says who has started it. */
   | ({ readonly type: 'backup.started'; readonly storage: string } & BackupEvent)
@@ -327,6 +339,12 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.title, text: event.how === 'moved' ? `runs on ${event.node}` : `started on ${event.node}`, isPrinted: true };
     case 'guest.stopped':
       return { subject: event.title, text: `stopped (${event.why})`, isPrinted: true };
+    case 'volume':
+      return { subject: event.title, text: `${event.volume} ${event.exists ? 'created' : 'removed'}`, isPrinted: false };
+    case 'rollback.doomed':
+      return { subject: event.title, text: `cannot be rolled back: ${event.why}`, isPrinted: false };
+    case 'snapshot.fills-metadata':
+      return { subject: event.title, text: `fills the metadata of ${event.storage}`, isPrinted: false };
     case 'guest.went-back':
       return { subject: event.title, text: 'goes back to a snapshot', isPrinted: false };
     case 'guest.moved':

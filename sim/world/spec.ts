@@ -156,6 +156,12 @@ export interface NodeSpec {
   readonly storageRoom?: Readonly<Record<string, FileSystemSpec>>;
   /** How full the metadata of each LVM-thin storage is. */
   readonly thinMetadataPercent?: Readonly<Record<string, number>>;
+  /** The size of the metadata of each LVM-thin storage. The default is 1024. */
+  readonly thinMetadataMib?: Readonly<Record<string, number>>;
+  /** `thin_pool_autoextend_threshold` in lvm.conf. The default is 100. */
+  readonly thinThreshold?: number;
+  /** The same setting in the profile of an LVM-thin storage's pool, which overrides lvm.conf. */
+  readonly thinProfileThreshold?: Readonly<Record<string, number>>;
   readonly rebootRequired?: readonly string[];
   /** Packages that were installed after the last boot. */
   readonly installedAfterBoot?: readonly string[];

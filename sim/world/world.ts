@@ -2,7 +2,6 @@
  * The simulated cluster, shared by the tests, `demo`, `rehearse` and the lab. Operations run in the world rather than in the
  * calls that start them: a migration continues after the agent dies, and a rebooting node keeps responding for a while.
  */
-import { trackPoolUsage } from '../cluster/pools.ts';
 import { findRoute } from '../cluster/routes.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import { SimBootJournals } from '../hosts/boot-journal.ts';
@@ -112,7 +111,7 @@ export class World {
     this.crs = spec.crs;
     this.log = new WorldLog(timers);
     this.tasks = new SimTasks(timers);
-    this.storages = new SimStorages(spec);
+    this.storages = new SimStorages(spec, timers);
     this.backups = new SimBackups(this);
     this.backupJobs = new SimBackupJobs(this);
     this.links = new SimLinks(spec, timers);
@@ -126,7 +125,6 @@ export class World {
     trackRunningMachines(this);
     this.storages.isUp = (vmid) => this.guests.find(vmid)?.up === true;
     this.storages.findRouter = (node, address) => findRoute(this, node.name, address)?.through;
-    trackPoolUsage(this);
     for (const node of this.nodes) {
       this.#initializeNode(node);
       setUpTlsOnHost(this, node, node.spec);
@@ -324,7 +322,7 @@ export class World {
   }
 
   #createGuest(vmid: number, spec: GuestSpec): SimGuest {
-    const guest = new SimGuest(vmid, spec, this.#guestsCreated.get(vmid));
+    const guest = new SimGuest(vmid, spec, this.#guestsCreated.get(vmid), this.storages.find(spec.storage ?? '')?.type);
     this.#guestsCreated.set(vmid, guest.generation + 1);
     if (spec.inside !== undefined) {
       guest.inside = createPlainHost(`${guest.title} (${guest.name})`, { address: guest.addresses[0], ...spec.inside }, this.latencies);

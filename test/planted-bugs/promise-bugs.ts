@@ -159,6 +159,14 @@ config: { guests: { patch: { 120: { name: orders } } } }`,
       withRewrittenOutput(real, (_command, { stdout }) => stdout.replace(/"data_percent":"[\d.]+"/, '"data_percent":"0.00"')),
   },
   {
+    invariant: 49,
+    bug: "the deletion of a snapshot removes the guest's volume too",
+    scenario: `world: three-nodes\ndue: []\nstorages: { thin: { type: lvmthin } }
+guests: { 120: { kind: lxc, name: shop, on: pve2, storage: thin, inside: { pending: [{ name: nginx, from: '1', to: '2' }] } } }
+config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }`,
+    ports: withStrayCommand({ before: /delsnapshot 120/, on: 'pve2', argv: ['lvremove', '-f', 'pve/vm-120-disk-0'] }),
+  },
+  {
     invariant: 23,
     bug: 'a share from fstab is taken for a local folder',
     scenario: `${oneNodeDue}nodes: { pve3: { files: { /etc/fstab: '10.99.0.12:/films /srv/films nfs _netdev 0 0' } } }

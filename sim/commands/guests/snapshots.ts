@@ -6,7 +6,15 @@ import type { SimGuest, SnapshotLock } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { captureSystemState } from '../../hosts/system-state.ts';
 import { runAsGuestTask, findLocalGuestOrFail, failIfGuestActionRefused, type GuestCommandArgs } from './guest-command.ts';
-import { findZfsRollbackRefusal, findZfsSnapshotRefusal } from '../storage/zfs.ts';
+import { listGuestVolumes, type PoolVolume } from '../../cluster/pools.ts';
+import {
+  checkRollbackIsPossible,
+  deleteVolumeSnapshots,
+  listRollbackSteps,
+  predictRollbackFailure,
+  snapshotVolumes,
+  type StorageTask,
+} from '../../guests/volume-snapshots.ts';
 import { getLastReplicationMs } from '../../cluster/replication.ts';
 
 type Kind = SimGuest['kind'];
@@ -22,15 +30,23 @@ export async function simulateSnapshotCreate(
   if (refusalCode !== undefined) return refusalCode;
   if (guest.snapshots.includes(name)) return process.fail(255, `snapshot name '${name}' already used`);
   if (!guest.supportsSnapshots) return process.fail(255, 'snapshot feature is not available');
-  const shortage = findZfsSnapshotRefusal(process, guest, name);
-  if (shortage !== undefined) return process.fail(255, 'snapshot create failed: starting cleanup', shortage);
+  const volumes = listGuestVolumes(process.world, guest);
+  recordFullMetadata(process, volumes);
   const [disk] = guest.disks;
   if (kind === 'qemu' && disk !== undefined)
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
   process.world.log.recordCommand({ action: 'snapshot', ...guest.commandTarget });
   guest.snapshots = [...guest.snapshots, name];
   guest.incomplete.set(name, 'prepare');
-  return runWithGuestLock(process, guest, name, 'snapshot', () => {
+  const take = async (): Promise<string | undefined> => {
+    const error = await snapshotVolumes(toStorageTask(process), volumes, name);
+    if (error === undefined) return undefined;
+    guest.incomplete.delete(name);
+    guest.snapshots = guest.snapshots.filter((other) => other !== name);
+    guest.lock = undefined;
+    return error;
+  };
+  return runWithGuestLock(process, guest, name, 'snapshot', [take], () => {
     guest.incomplete.delete(name);
     guest.snapshotTakenAtMs.set(name, process.world.timers.now());
     const restore = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : captureSystemState(guest.inside));
@@ -55,6 +71,7 @@ export async function simulateSnapshotDelete(
   if (waitingJob !== -1 && options['force'] === undefined)
     return process.fail(255, `snapshot '${name}' needed by replication job '${guest.vmid}-${waitingJob}' - run replication first`);
   guest.refusedDeletions.delete(name);
+  const volumes = listGuestVolumes(process.world, guest);
   const isIncomplete = guest.incomplete.has(name);
   guest.incomplete.set(name, 'delete');
   if (isIncomplete && options['force'] === undefined) {
@@ -62,7 +79,8 @@ export async function simulateSnapshotDelete(
     guest.lockedForSnapshot = name;
     return process.fail(255, `no snapshot ${name} on its disks`);
   }
-  return runWithGuestLock(process, guest, name, 'snapshot-delete', () => {
+  const remove = () => deleteVolumeSnapshots(toStorageTask(process), volumes, name, options['force'] !== undefined);
+  return runWithGuestLock(process, guest, name, 'snapshot-delete', [remove], () => {
     guest.incomplete.delete(name);
     guest.snapshots = guest.snapshots.filter((other) => other !== name);
   });
@@ -80,16 +98,19 @@ export async function simulateSnapshotRollback(
   if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
   if (guest.incomplete.has(name)) return process.fail(255, 'unable to rollback to incomplete snapshot (snapstate = prepare)');
+  const isByOperator = process.world.log.isOperatorTyping;
   if (await isHeldBySync(process, guest))
     return process.fail(255, `can't lock file '/var/lock/pve-manager/pve-migrate-${guest.vmid}' - got timeout`);
-  const refusal = findZfsRollbackRefusal(process, guest, name);
+  const volumes = listGuestVolumes(process.world, guest);
+  if (!isByOperator) recordDoomedRollback(process, volumes, name);
+  const refusal = await checkRollbackIsPossible(toStorageTask(process), volumes, name);
   if (refusal !== undefined) return process.fail(255, refusal);
   if ([guest.replicatesUntilMs, ...listSyncTimesMs(process, guest)].some((atMs) => atMs > (guest.snapshotTakenAtMs.get(name) ?? 0)))
     guest.replicationBaseLostAtMs = process.world.timers.now();
   const { title } = guest;
   const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
   const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
-  process.world.log.recordCommand({ action: 'rollback', ...guest.commandTarget });
+  if (!isByOperator) process.world.log.recordCommand({ action: 'rollback', ...guest.commandTarget });
   // Repeating a rollback loses nothing if the guest has not run since the last one.
   process.world.log.record({
     type: 'guest.went-back',
@@ -103,11 +124,42 @@ export async function simulateSnapshotRollback(
     lostMs,
   });
   process.world.guests.halt(guest, 'rollback');
-  return runWithGuestLock(process, guest, name, 'rollback', () => {
+  const steps = volumes.flatMap((found) => listRollbackSteps(toStorageTask(process), found, name));
+  return runWithGuestLock(process, guest, name, 'rollback', steps, () => {
     guest.saved.get(name)?.();
     guest.rolledBackTo = name;
     guest.isFreshlyRolledBack = true;
   });
+}
+
+function toStorageTask(process: SimProcess): StorageTask {
+  return { world: process.world, log: (line) => process.out(line) };
+}
+
+/** A snapshot and the writes after it take about this much of a thin pool's metadata. */
+const snapshotMetadataPercent = 2;
+
+function recordFullMetadata({ world }: SimProcess, volumes: readonly PoolVolume[]): void {
+  for (const { guest, storage, node } of volumes) {
+    const { metadataPercent, disturbedAtMs } = world.storages.getPool(storage, node);
+    if (metadataPercent + snapshotMetadataPercent < 100) continue;
+    world.log.record({
+      type: 'snapshot.fills-metadata',
+      title: guest.title,
+      storage,
+      node: node.name,
+      forMs: world.timers.now() - disturbedAtMs,
+    });
+  }
+}
+
+function recordDoomedRollback({ world }: SimProcess, volumes: readonly PoolVolume[], name: string): void {
+  for (const found of volumes) {
+    const why = predictRollbackFailure(world, found, name);
+    if (why === undefined) continue;
+    const disturbedAtMs = Math.max(found.volume.disturbedAtMs, world.storages.getPool(found.storage, found.node).disturbedAtMs);
+    world.log.record({ type: 'rollback.doomed', title: found.guest.title, why, forMs: world.timers.now() - disturbedAtMs });
+  }
 }
 
 /** Proxmox VE waits ten seconds for the lock of a running sync. */
@@ -146,8 +198,18 @@ const failureTexts: Readonly<Record<SnapshotLock, (vmid: number) => string>> = {
   rollback: () => 'the storage could not roll back a disk',
 };
 
-/** Locks the guest during the change. If it fails or the node loses power, the change stays incomplete and the lock remains. */
-function runWithGuestLock(process: SimProcess, guest: SimGuest, name: string, lock: SnapshotLock, change: () => void): Promise<number> {
+/**
+ * Locks the guest while the storage's steps run, evenly spread over the operation's time. If one fails or the node loses power, the change
+ * stays incomplete and the lock remains.
+ */
+function runWithGuestLock(
+  process: SimProcess,
+  guest: SimGuest,
+  name: string,
+  lock: SnapshotLock,
+  steps: readonly (() => Promise<string | undefined>)[],
+  commit: () => void,
+): Promise<number> {
   const { timers, latencies } = process.world;
   const { node } = process;
   const { bootId } = node;
@@ -158,19 +220,19 @@ function runWithGuestLock(process: SimProcess, guest: SimGuest, name: string, lo
     guest.failingSnapshotOperations.set(lock, failures - 1);
     return process.wait(latencies.snapshotMs).then(() => process.fail(255, failureTexts[lock](guest.vmid)));
   }
-  return runAsGuestTask(
-    process,
-    undefined,
-    () =>
-      new Promise((resolve) => {
-        timers.after(process.world.around('guests', latencies.snapshotMs), () => {
-          if (node.bootId !== bootId || node.power === 'off') return resolve('unexpected status');
-          change();
-          guest.lock = undefined;
-          resolve('OK');
-        });
-      }),
-  );
+  return runAsGuestTask(process, undefined, async () => {
+    const ms = process.world.around('guests', latencies.snapshotMs);
+    const stepMs = Math.floor(ms / Math.max(1, steps.length));
+    for (let index = 0; index === 0 || index < steps.length; index++) {
+      await new Promise<void>((resolve) => void timers.after(index < steps.length - 1 ? stepMs : ms - index * stepMs, resolve));
+      if (node.bootId !== bootId || node.power === 'off') return 'unexpected status';
+      const error = await steps[index]?.();
+      if (error !== undefined) return error;
+    }
+    commit();
+    guest.lock = undefined;
+    return 'OK';
+  });
 }
 
 const snapshotTimestamp = '2026-01-01 00:00:00';

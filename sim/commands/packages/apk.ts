@@ -1,4 +1,5 @@
 /** Simulates `apk` in an Alpine Linux guest (recordings `apk3-*`). */
+import { writePackage } from '../../guests/disk-writes.ts';
 import { applyPackageInstall } from '../../packages/apt.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import type { SimPendingPackage } from '../../packages/apt-state.ts';
@@ -43,7 +44,9 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
   return (async () => {
     for (const { pending, line } of all) {
       process.out(line);
-      if (!(await process.wait(world.latencies.packageMs))) return 143;
+      const result = await writePackage(process, pending.bytes);
+      if (result === 'killed') return 143;
+      if (result === 'no-space') return process.fail(1, `ERROR: ${pending.name}-${pending.to}: No space left on device`);
       applyPackageInstall(world, node, pending);
       if (node.apt.failing.has(pending.name))
         process.err(`ERROR: lib/apk/exec/${pending.name}-${pending.to}.post-upgrade: exited with error 3`);

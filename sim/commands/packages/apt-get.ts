@@ -304,7 +304,10 @@ async function upgradeUnderLock(process: SimProcess, fetchOnly: boolean): Promis
       const error = findMirrorError(process, candidate);
       if (error !== undefined) return failDownload(process, candidate, error);
     }
-    if (!(await downloadArchives(process, packages))) return 143;
+    const download = await downloadArchives(process, packages);
+    if (download === 'killed') return 143;
+    if (download === 'no-space' && missing[0] !== undefined)
+      return failDownload(process, missing[0], 'Error writing to file - write (28: No space left on device)');
     if (fetchOnly) {
       process.out('Download complete and in download only mode');
       return 0;

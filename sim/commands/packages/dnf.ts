@@ -1,4 +1,5 @@
 /** Simulates `dnf` and `rpm` in a Fedora guest (recordings `dnf5-*` and `rpm-dnf5`). */
+import { writePackage } from '../../guests/disk-writes.ts';
 import { applyPackageInstall } from '../../packages/apt.ts';
 import type { SimPendingPackage } from '../../packages/apt-state.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -32,7 +33,14 @@ async function runUpgrade(process: SimProcess, wanted: readonly SimPendingPackag
   const { node, world } = process;
   world.log.recordCommand({ action: 'upgrade', machine: node.name });
   for (const pending of wanted) {
-    if (!(await process.wait(world.latencies.packageMs))) return 143;
+    const result = await writePackage(process, pending.bytes);
+    if (result === 'killed') return 143;
+    if (result === 'no-space')
+      return process.fail(
+        1,
+        `>>> [RPM] unpacking of archive failed: cpio: write failed - No space left on device`,
+        'Transaction failed: Rpm transaction failed.',
+      );
     applyPackageInstall(world, node, pending);
     if (node.apt.failing.has(pending.name)) process.err(`>>> [RPM] %post(${pending.name}) scriptlet failed, exit status 3`);
   }

@@ -1,51 +1,159 @@
-/** Simulates `zfs list` and `zfs get` for the volumes of guests, and the limits that ZFS puts on their snapshots. */
-import type { SimGuest, SimGuestDisk } from '../../guests/guest.ts';
+/** Simulates OpenZFS's `zfs` for the volumes of guests. A storage is a pool of the same name. */
+import { changeVolume, listNodeVolumes, restoreSystem, type PoolVolume } from '../../cluster/pools.ts';
+import type { VolumeSnapshot } from '../../guests/volume.ts';
 import type { SimProcess } from '../../hosts/process.ts';
+
+interface Dataset extends PoolVolume {
+  readonly path: string;
+}
+
+type SnapshotCommand = (process: SimProcess, dataset: Dataset, snapshot: VolumeSnapshot) => number;
 
 export function simulateZfs(process: SimProcess): number {
   const { argv, world, node } = process;
-  const dataset = argv.at(-1) ?? '';
-  const guest = world.guests.on(node.name).find((one) => listZfsDisks(process, one).some((disk) => getDataset(disk) === dataset));
-  if (guest === undefined) return process.fail(1, `cannot open '${dataset}': dataset does not exist`);
-  if (argv[1] === 'list') {
-    process.out(...listSnapshots(guest).map((name) => `${dataset}@${name}`));
+  const [verb = '', target = ''] = [argv[1], argv.at(-1)];
+  if (verb === 'holds') return printHolds(process);
+  const [path = '', name = ''] = target.split(/[@#]/);
+  const [pool = ''] = path.split('/');
+  const isPool = world.storages.allowedOn(node).some(({ id, type }) => id === pool && type === 'zfspool');
+  if (isPool && world.storages.getPool(pool, node).isUnhealthy)
+    return process.fail(1, `cannot open '${path}': pool I/O is currently suspended`);
+  if (verb === 'get' && isPool && path === pool) return printProperties(process, { available: getAvailableBytes(process, pool) });
+  const dataset = findDataset(process, path);
+  if (dataset === undefined) return process.fail(1, `cannot open '${path}': dataset does not exist`);
+  const { volume } = dataset;
+  if (verb === 'list') return printList(process, dataset);
+  if (verb === 'snapshot') return takeSnapshot(process, dataset, name);
+  if (verb === 'get')
+    return printProperties(process, {
+      refreservation: volume.reservedBytes,
+      usedbyrefreservation: volume.unusedReservationBytes,
+      written: volume.writtenBytes,
+      available: getAvailableBytes(process, pool) + volume.unusedReservationBytes,
+    });
+  if (verb === 'destroy' && target.includes('#')) {
+    if (!volume.bookmarks.some((bookmark) => bookmark.name === name)) return process.fail(1, `bookmark '${target}' does not exist.`);
+    volume.bookmarks = volume.bookmarks.filter((bookmark) => bookmark.name !== name);
     return 0;
   }
-  if (argv[1] !== 'get') return process.fail(2, `unrecognized command '${argv[1] ?? ''}'`);
-  const [largest] = listZfsDisks(process, guest);
-  const dataBytes = largest !== undefined && getDataset(largest) === dataset ? (guest.spec.thickDataBytes ?? 0) : 0;
-  const reservedBytes = dataBytes === 0 ? 0 : Math.max(dataBytes, largest?.bytes ?? 0);
-  process.out(`${dataset}\trefreservation\t${reservedBytes}`, `${dataset}\tusedbyrefreservation\t${reservedBytes - dataBytes}`);
+  const command = snapshotCommands[verb];
+  if (command === undefined) return process.fail(2, `unrecognized command '${verb}'`);
+  const snapshot = volume.findSnapshot(name);
+  if (snapshot !== undefined) return command(process, dataset, snapshot);
+  if (verb === 'destroy') return process.fail(1, 'could not find any snapshots to destroy; check snapshot names.');
+  return process.fail(1, `cannot open '${target}': dataset does not exist`);
+}
+
+const snapshotCommands: Readonly<Record<string, SnapshotCommand | undefined>> = { destroy, release, rollback: rollBack };
+
+function findDataset({ world, node }: SimProcess, path: string): Dataset | undefined {
+  const found = listNodeVolumes(world, node, 'zfspool').find(({ storage, volume }) => path === `${storage}/${volume.name}`);
+  return found && { ...found, path };
+}
+
+function getAvailableBytes({ world, node }: SimProcess, pool: string): number {
+  return world.storages.getFreeBytes(pool, node);
+}
+
+function printProperties(process: SimProcess, values: Readonly<Record<string, number | undefined>>): number {
+  const [properties = '', path] = process.argv.slice(-2);
+  for (const property of properties.split(',')) {
+    const value = values[property];
+    if (value === undefined) return process.fail(2, `bad property list: invalid property '${property}'`);
+    process.out(`${path}\t${property}\t${Math.round(value)}`);
+  }
   return 0;
 }
 
-/** The largest disk comes first. */
-function listZfsDisks({ world }: Pick<SimProcess, 'world'>, { disks }: SimGuest): readonly SimGuestDisk[] {
-  return disks.filter(({ storage }) => world.storages.find(storage)?.type === 'zfspool').sort((a, b) => b.bytes - a.bytes);
+function printList(process: SimProcess, { path, volume }: Dataset): number {
+  const readList = (option: string): readonly string[] => (process.argv[process.argv.indexOf(option) + 1] ?? '').split(',');
+  const snapshots = volume.snapshots.map(({ name, serial, holds, clones }) => ({
+    ...{ type: 'snapshot', name: `${path}@${name}`, createtxg: serial },
+    ...{ userrefs: holds.length, clones: clones.join(',') || '-' },
+  }));
+  const bookmarks = volume.bookmarks.map(({ name, serial }) => ({ type: 'bookmark', name: `${path}#${name}`, createtxg: serial }));
+  const rows: readonly Readonly<Record<string, string | number>>[] = [...bookmarks, ...snapshots]
+    .filter(({ type }) => readList('-t').includes(type))
+    .sort((a, b) => a.createtxg - b.createtxg);
+  for (const row of rows)
+    process.out(
+      readList('-o')
+        .map((column) => row[column] ?? '-')
+        .join('\t'),
+    );
+  return 0;
 }
 
-function getDataset({ storage, volume }: SimGuestDisk): string {
-  return `${storage}/${volume.split('/').at(-1)}`;
+function printHolds(process: SimProcess): number {
+  const time = process.world.longTime(process.world.beganMs).replace(/:\d\d /, ' ');
+  let exitCode = 0;
+  for (const target of process.argv.slice(2).filter((word) => !word.startsWith('-'))) {
+    const [path = '', name = ''] = target.split('@');
+    const snapshot = findDataset(process, path)?.volume.findSnapshot(name);
+    if (snapshot === undefined) exitCode = process.fail(1, `cannot open '${target}': dataset does not exist`);
+    else process.out(...snapshot.holds.map((tag) => `${target}\t${tag}\t${time}`));
+  }
+  return exitCode;
 }
 
-function listSnapshots({ snapshots, externalSnapshots }: SimGuest): readonly string[] {
-  const listExternalAfter = (previous: string | undefined): readonly string[] =>
-    externalSnapshots
-      .filter(({ newerThan }) => newerThan.filter((name) => snapshots.includes(name)).at(-1) === previous)
-      .map(({ name }) => name);
-  return [...listExternalAfter(undefined), ...snapshots.flatMap((name) => [name, ...listExternalAfter(name)])];
+function takeSnapshot(process: SimProcess, dataset: Dataset, name: string): number {
+  const { volume, storage, path } = dataset;
+  const refuse = (why: string): number => process.fail(1, `cannot create snapshot '${path}@${name}': ${why}`);
+  if (volume.findSnapshot(name) !== undefined) return refuse('dataset already exists');
+  if (volume.usedReservationBytes > getAvailableBytes(process, storage)) return refuse('out of space');
+  changeVolume(process.world, dataset, () => volume.takeSnapshot(name));
+  return 0;
 }
 
-export function findZfsRollbackRefusal(process: SimProcess, guest: SimGuest, name: string): string | undefined {
-  const [disk] = listZfsDisks(process, guest);
-  if (disk === undefined || listSnapshots(guest).at(-1) === name) return undefined;
-  return `can't rollback, '${name}' is not most recent snapshot on '${disk.storage}:${disk.volume}'`;
+function destroy(process: SimProcess, dataset: Dataset, { name, holds, clones }: VolumeSnapshot): number {
+  const target = `${dataset.path}@${name}`;
+  if (clones.length > 0)
+    return process.fail(
+      1,
+      `cannot destroy '${target}': snapshot has dependent clones`,
+      "use '-R' to destroy the following datasets:",
+      ...clones,
+    );
+  if (holds.length > 0)
+    return process.fail(1, `cannot destroy snapshot ${target}: it's being held. Run 'zfs holds -r ${target}' to see holders.`);
+  changeVolume(process.world, dataset, () => dataset.volume.deleteSnapshot(name));
+  return 0;
 }
 
-export function findZfsSnapshotRefusal(process: SimProcess, guest: SimGuest, name: string): string | undefined {
-  const [disk] = listZfsDisks(process, guest);
-  if (disk === undefined) return undefined;
-  const { totalBytes, usedBytes } = process.world.storages.getUsage(disk.storage, process.node);
-  if ((guest.spec.thickDataBytes ?? 0) <= totalBytes - usedBytes) return undefined;
-  return `zfs error: cannot create snapshot '${getDataset(disk)}@${name}': out of space`;
+function release(process: SimProcess, { path }: Dataset, snapshot: VolumeSnapshot): number {
+  const tag = process.argv.at(-2) ?? '';
+  if (!snapshot.holds.includes(tag))
+    return process.fail(1, `cannot release hold from snapshot '${path}@${snapshot.name}': no such tag on this dataset`);
+  snapshot.holds = snapshot.holds.filter((other) => other !== tag);
+  return 0;
+}
+
+/** With `-r`, the newer snapshots and bookmarks that can be destroyed are gone even if the rollback then fails. */
+function rollBack(process: SimProcess, dataset: Dataset, { name, serial }: VolumeSnapshot): number {
+  const { volume, path } = dataset;
+  const [snapshots, bookmarks] = [
+    volume.snapshots.filter((one) => one.serial > serial),
+    volume.bookmarks.filter((one) => one.serial > serial),
+  ];
+  const refuse = (why: string, ...lines: readonly string[]): number =>
+    process.fail(1, `cannot rollback to '${path}@${name}': ${why}`, ...lines);
+  const newer = [...snapshots.map((one) => `${path}@${one.name}`), ...bookmarks.map((one) => `${path}#${one.name}`)];
+  if (newer.length > 0 && !process.argv.includes('-r'))
+    return refuse(
+      'more recent snapshots or bookmarks exist',
+      "use '-r' to force deletion of the following snapshots and bookmarks:",
+      ...newer,
+    );
+  const clones = snapshots.flatMap((one) => one.clones);
+  if (clones.length > 0)
+    return refuse('clones of previous snapshots exist', "use '-R' to force deletion of the following clones and dependents:", ...clones);
+  for (const one of snapshots) if (one.holds.length === 0) changeVolume(process.world, dataset, () => volume.deleteSnapshot(one.name));
+  volume.bookmarks = volume.bookmarks.filter((one) => one.serial <= serial);
+  const held = snapshots.filter(({ holds }) => holds.length > 0);
+  if (held.length > 0) return process.fail(1, ...held.map((one) => `cannot destroy '${path}@${one.name}': dataset is busy`));
+  if (volume.usedReservationBytes > getAvailableBytes(process, dataset.storage))
+    return process.fail(1, `cannot rollback '${path}': out of space`);
+  changeVolume(process.world, dataset, () => volume.discardWrites());
+  restoreSystem(dataset, name);
+  return 0;
 }

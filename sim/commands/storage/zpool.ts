@@ -2,10 +2,44 @@
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateZpool(process: SimProcess): number {
-  if (process.argv[1] === 'list') return printPoolNames(process);
+  if (process.argv[1] === 'list') return process.argv.includes('health') ? printHealth(process) : printPoolNames(process);
   if (process.argv[1] !== 'status') return process.fail(2, `unrecognized command '${process.argv[1] ?? ''}'`);
-  process.write(statusOutputs[process.node.zfs]);
+  const suspended = listStoragePools(process).filter((pool) => isSuspended(process, pool));
+  process.write(suspended.length > 0 ? suspended.map(formatSuspendedStatus).join('\n') : statusOutputs[process.node.zfs]);
   return 0;
+}
+
+/** Each ZFS storage is a pool of the same name. */
+function listStoragePools({ world, node }: SimProcess): readonly string[] {
+  return world.storages.allowedOn(node).flatMap(({ id, type }) => (type === 'zfspool' ? [id] : []));
+}
+
+function isSuspended({ world, node }: SimProcess, pool: string): boolean {
+  return world.storages.getPool(pool, node).isUnhealthy;
+}
+
+function printHealth(process: SimProcess): number {
+  const { node, argv } = process;
+  const pool = argv.at(-1) ?? '';
+  if (![...listStoragePools(process), ...(node.spec.zfsPools ?? ['rpool'])].includes(pool))
+    return process.fail(1, `cannot open '${pool}': no such pool`);
+  process.out(isSuspended(process, pool) ? 'SUSPENDED' : node.zfs === 'degraded' ? 'DEGRADED' : 'ONLINE');
+  return 0;
+}
+
+function formatSuspendedStatus(pool: string): string {
+  return `  pool: ${pool}
+ state: SUSPENDED
+status: One or more devices are faulted in response to IO failures.
+action: Make sure the affected devices are connected, then run 'zpool clear'.
+config:
+
+	NAME        STATE     READ WRITE CKSUM
+	${pool.padEnd(11)} UNAVAIL      0     0     0  insufficient replicas
+	  sdc       FAULTED      3     0     0  too many errors
+
+errors: List of errors unavailable: pool I/O is currently suspended
+`;
 }
 
 function printPoolNames(process: SimProcess): number {

@@ -71,6 +71,8 @@ const verbatimFields: readonly string[] = [
   'stateFiles',
   'blockDevices',
   'thinMetadataPercent',
+  'thinMetadataMib',
+  'thinProfileThreshold',
   'networks',
   'unavailable',
   'hosts',

@@ -1,0 +1,123 @@
+/**
+ * Takes, deletes and rolls back the snapshots of single volumes with the commands that pve-storage 9.1 runs on LVM-thin and ZFS. On other
+ * storages, these operations always succeed. Each function resolves to Proxmox VE's error, if there is one.
+ */
+import type { Argv } from '../../src/ports/shell.ts';
+import type { SimCluster } from '../cluster/cluster.ts';
+import { changeVolume, type PoolVolume } from '../cluster/pools.ts';
+import { findThinVolumeRefusal, formatThinSnapshotName, volumeGroup } from '../cluster/thin-pool.ts';
+
+export interface StorageTask {
+  readonly world: SimCluster;
+  log(line: string): void;
+}
+
+type StorageResult = Promise<string | undefined>;
+
+/** As in `run_command`, the last line of a failed command's error output becomes the error, and the others are logged. */
+async function runStorageCommand(task: StorageTask, { node }: PoolVolume, argv: Argv, what: string): StorageResult {
+  const { exitCode, stdout, stderr } = await task.world.execute(node, argv);
+  const lines = `${stdout}${stderr}`.split('\n').filter((line) => line !== '');
+  const error = exitCode === 0 ? undefined : `${what} error: ${lines.pop() ?? ''}`;
+  for (const line of lines) task.log(line);
+  return error;
+}
+
+function getPaths({ storage, volume }: PoolVolume, name: string) {
+  const thinName = formatThinSnapshotName(volume.name, name);
+  return {
+    thinName,
+    thin: `${volumeGroup}/${thinName}`,
+    origin: `${volumeGroup}/${volume.name}`,
+    zfs: `${storage}/${volume.name}@${name}`,
+  };
+}
+
+/** Takes a snapshot of each volume. After a failure, it deletes those that it has taken. */
+export async function snapshotVolumes(task: StorageTask, volumes: readonly PoolVolume[], name: string): StorageResult {
+  for (const [index, found] of volumes.entries()) {
+    const error = await snapshotVolume(task, found, name);
+    if (error === undefined) continue;
+    task.log('snapshot create failed: starting cleanup');
+    await deleteVolumeSnapshots(task, volumes.slice(0, index), name, true);
+    return error;
+  }
+  return undefined;
+}
+
+async function snapshotVolume(task: StorageTask, found: PoolVolume, name: string): StorageResult {
+  const { thinName, thin, origin, zfs } = getPaths(found, name);
+  if (found.type === 'zfspool') return runStorageCommand(task, found, ['zfs', 'snapshot', zfs], 'zfs');
+  if (found.type === 'lvmthin')
+    return runStorageCommand(task, found, ['lvcreate', '-n', thinName, '-pr', '-s', origin], `lvcreate snapshot '${thin}'`);
+  found.volume.takeSnapshot(name);
+  return undefined;
+}
+
+/** @param isForced Errors are only logged, and a snapshot that could not be deleted stays on its storage. */
+export async function deleteVolumeSnapshots(
+  task: StorageTask,
+  volumes: readonly PoolVolume[],
+  name: string,
+  isForced: boolean,
+): StorageResult {
+  for (const found of volumes) {
+    const error = await deleteVolumeSnapshot(task, found, name);
+    if (error !== undefined && !isForced) return error;
+    if (error !== undefined) task.log(error);
+    found.volume.listedNames.delete(name);
+  }
+  return undefined;
+}
+
+async function deleteVolumeSnapshot(task: StorageTask, found: PoolVolume, name: string): StorageResult {
+  const { thin, zfs } = getPaths(found, name);
+  if (found.type === 'zfspool') return runStorageCommand(task, found, ['zfs', 'destroy', zfs], 'zfs');
+  if (found.type === 'lvmthin') return runStorageCommand(task, found, ['lvremove', '-f', thin], `lvremove snapshot '${thin}'`);
+  changeVolume(task.world, found, () => found.volume.deleteSnapshot(name));
+  return undefined;
+}
+
+/** This is all that Proxmox VE checks before it stops and locks the guest. */
+export async function checkRollbackIsPossible({ world }: StorageTask, volumes: readonly PoolVolume[], name: string): StorageResult {
+  for (const { node, storage, volume, disk } of volumes.filter(({ type }) => type === 'zfspool')) {
+    const list = ['zfs', 'list', '-H', '-r', '-t', 'snapshot', '-o', 'name', '-s', 'creation', `${storage}/${volume.name}`] as const;
+    const { exitCode, stdout, stderr } = await world.execute(node, list);
+    if (exitCode !== 0) return `zfs error: ${stderr.trim()}`;
+    const names = [...stdout.matchAll(/@(.+)/g)].map(([, found]) => found);
+    if (!names.includes(name)) return `can't rollback, snapshot '${name}' does not exist on '${storage}:${disk.volume}'`;
+    if (names.at(-1) !== name) return `can't rollback, '${name}' is not most recent snapshot on '${storage}:${disk.volume}'`;
+  }
+  return undefined;
+}
+
+/** Lists the steps of a volume's rollback. Between the two of LVM-thin, the volume does not exist. */
+export function listRollbackSteps(task: StorageTask, found: PoolVolume, name: string): readonly (() => StorageResult)[] {
+  const { thin, origin, zfs } = getPaths(found, name);
+  if (found.type === 'zfspool') return [() => runStorageCommand(task, found, ['zfs', 'rollback', zfs], 'zfs')];
+  if (found.type !== 'lvmthin') return [async () => void changeVolume(task.world, found, () => found.volume.discardWrites())];
+  return [
+    () => runStorageCommand(task, found, ['lvremove', '-f', origin], `lvremove '${origin}'`),
+    () => runStorageCommand(task, found, ['lvcreate', '-kn', '-n', found.volume.name, '-s', thin], `lvm rollback '${thin}'`),
+  ];
+}
+
+/** Says why the storage, as it is now, would refuse a step of the volume's rollback. */
+export function predictRollbackFailure(
+  { storages }: SimCluster,
+  { volume, storage, node, type }: PoolVolume,
+  name: string,
+): string | undefined {
+  const { isUnhealthy, hasWaitingWriter } = storages.getPool(storage, node);
+  if (volume.missingFor !== undefined) return `${volume.name} was missing`;
+  if (isUnhealthy) return `storage ${storage} was unhealthy`;
+  if (type === 'lvmthin')
+    return findThinVolumeRefusal(storages, storage, node, hasWaitingWriter ? 0 : volume.writtenBytes)
+      ?.at(-1)
+      ?.trim();
+  if (type !== 'zfspool') return undefined;
+  const serial = volume.findSnapshot(name)?.serial ?? 0;
+  const newer = [...volume.snapshots, ...volume.bookmarks].find((other) => other.serial > serial);
+  if (newer !== undefined) return `${newer.name} was newer than the snapshot`;
+  return volume.usedReservationBytes > storages.getFreeBytes(storage, node) ? `storage ${storage} had no room for it` : undefined;
+}
