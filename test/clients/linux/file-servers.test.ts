@@ -59,6 +59,7 @@ const arrays: readonly (readonly [name: string, ...told: string[]])[] = [
   ['clean', 'md0 whole'],
   ['check', 'md0 whole, check (4.7%)'],
   ['resync', 'md0 whole, resync (6.3%)'],
+  ['pending', 'md0 whole'],
   ['degraded', 'md0'],
   ['inactive', 'md0'],
   ['two-arrays', 'md1 whole', 'md0'],

@@ -35,7 +35,8 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
       .map((text) => {
         const [, name = '', state = ''] = /^(\S+) : (\S+)/.exec(text) ?? [];
         const [, wanted, present] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
-        const [, work, progress] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
+        // A `PENDING` resync begins only with the first write to its array, which may never come.
+        const [, work, progress] = /\b(check|resync|recovery|reshape)\s*=\s*(?!PENDING)(\S+)/.exec(text) ?? [];
         // `/proc/mdstat` shows no disk counts for a RAID 0 array, so such an array counts as complete whenever it is active.
         return {
           name,
