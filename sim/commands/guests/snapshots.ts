@@ -15,6 +15,7 @@ import {
   snapshotVolumes,
   type StorageTask,
 } from '../../guests/volume-snapshots.ts';
+import { findTpmDeletionRefusal } from './tpm-state.ts';
 import { getLastReplicationMs } from '../../cluster/replication.ts';
 
 type Kind = SimGuest['kind'];
@@ -70,6 +71,8 @@ export async function simulateSnapshotDelete(
   const waitingJob = listSyncTimesMs(process, guest).findIndex((atMs) => atMs <= (guest.replicationBaseLostAtMs ?? 0));
   if (waitingJob !== -1 && options['force'] === undefined)
     return process.fail(255, `snapshot '${name}' needed by replication job '${guest.vmid}-${waitingJob}' - run replication first`);
+  const tpmRefusal = findTpmDeletionRefusal(process, guest, name);
+  if (tpmRefusal !== undefined) return process.fail(255, tpmRefusal);
   guest.refusedDeletions.delete(name);
   const volumes = listGuestVolumes(process.world, guest);
   const isIncomplete = guest.incomplete.has(name);

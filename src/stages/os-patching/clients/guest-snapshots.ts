@@ -72,6 +72,11 @@ export function isSnapshotNeededByReplication(log: string): boolean {
   return log.includes('needed by replication job');
 }
 
+/** On a storage with `snapshot-as-volume-chain`, a running VM with a TPM keeps its newest snapshot. Source: PVE::API2::Qemu. */
+export function isSnapshotKeptForTpm(log: string): boolean {
+  return log.includes('top-most snapshot of TPM state');
+}
+
 /** Returns whether the log of a failed deletion shows a cause that ends by itself. */
 export function wasDeletionRefusedForNow(log: string): boolean {
   return wasCommandRefusedByLock(log) || isSnapshotNeededByReplication(log);

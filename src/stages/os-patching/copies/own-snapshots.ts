@@ -18,6 +18,7 @@ import {
   isProxrollSnapshot,
   repairSnapshotArgv,
   isSnapshotNeededByReplication,
+  isSnapshotKeptForTpm,
   wasDeletionRefusedForNow,
 } from '../clients/guest-snapshots.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers } from '../rollback/snapshot-leftovers.ts';
@@ -78,7 +79,7 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
   const log = job.kind === 'failed' ? job.log : '';
   const isOnlySnapshot = names.filter(isProxrollSnapshot).length === 1;
   const mayWait = wasDeletionRefusedForNow(log) && isOnlySnapshot && context.runtime.ports.clock.now() - copy.atMs < maxQuietRefusalAgeMs;
-  if (leftovers.kind === 'none' && (isLocked || mayWait)) return;
+  if (leftovers.kind === 'none' && (isLocked || mayWait || isSnapshotKeptForTpm(log))) return;
   await tracker.record(copy, 'undeletable', {
     what: `could not be deleted: ${job.kind === 'failed' ? job.cause : "see the guest's task log in Proxmox VE"}`,
     remedy:

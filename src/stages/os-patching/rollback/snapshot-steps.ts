@@ -9,6 +9,7 @@ import {
   getRunSnapshotName,
   guestSnapshotsQuery,
   lacksSnapshotSupport,
+  isSnapshotKeptForTpm,
   wasDeletionRefusedForNow,
   lacksSnapshotSpace,
 } from '../clients/guest-snapshots.ts';
@@ -33,6 +34,7 @@ import { describeCopy } from '../../../model/records/guest-copy.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { identifySnapshots } from '../copies/own-snapshots.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
+import { keepSnapshotForTpm } from './tpm-snapshot.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
@@ -144,6 +146,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       const isIntact = leftovers.kind === 'none' && getRollbackSnapshotName(step, context) !== undefined;
       if (isIntact && job.kind === 'failed' && wasDeletionRefusedForNow(job.log))
         return { yes: true, detail: `${name} is left for the next run` };
+      if (isIntact && job.kind === 'failed' && isSnapshotKeptForTpm(job.log)) return keepSnapshotForTpm(step.node, tool, names, context);
       const locked = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? ' and keeps the guest locked' : '';
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
