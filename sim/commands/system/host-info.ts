@@ -7,12 +7,17 @@ export function simulateUname(process: SimProcess): number {
   return 0;
 }
 
-/** Simulates `date +%s%3N`, which prints the milliseconds since the epoch by the host's own clock. */
+/** Simulates `date` by the host's own clock. No width is applied to `%N`, as in uutils 0.8, and BusyBox does not know `%N` at all. */
 export function simulateDateCommand(process: SimProcess): number {
-  const now = process.world.timers.now() + process.node.clockOffsetMs;
+  const nowMs = Math.round(process.world.timers.now() + process.node.clockOffsetMs);
   const format = process.argv[1];
-  process.out(format === '+%s%3N' ? `${Math.round(now)}` : format === '+%s' ? `${Math.floor(now / 1000)}` : process.world.longTime(now));
+  process.out(format?.startsWith('+%s') === true ? formatSimTime(format, nowMs, process.node) : process.world.longTime(nowMs));
   return 0;
+}
+
+export function formatSimTime(format: string, nowMs: number, { system }: SimProcess['node']): string {
+  const seconds = format.slice(1).replace('%s', `${Math.floor(nowMs / 1000)}`);
+  return system === 'alpine' ? seconds : seconds.replace(/%\d*N/, `${nowMs % 1000}000000`.padStart(9, '0'));
 }
 
 export function simulateTimedatectl(process: SimProcess): number {

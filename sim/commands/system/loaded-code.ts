@@ -1,5 +1,6 @@
 /** Simulates the scripts that read which code the processes have loaded. */
 import type { SimProcess } from '../../hosts/process.ts';
+import { formatSimTime } from './host-info.ts';
 
 const interpretersByService: Readonly<Record<string, string>> = {
   'fail2ban.service': '/usr/bin/python3.13',
@@ -31,5 +32,5 @@ export function printServiceFiles(process: SimProcess): number {
 function printClock(process: SimProcess): void {
   const { bootedAtMs, clockOffsetMs } = process.node;
   const nowMs = Math.floor(process.world.timers.now());
-  process.out(`${nowMs + clockOffsetMs} ${Math.floor((nowMs - bootedAtMs) / 10)}`);
+  process.out(`${formatSimTime('+%s.%N', Math.round(nowMs + clockOffsetMs), process.node)} ${Math.floor((nowMs - bootedAtMs) / 10)}`);
 }

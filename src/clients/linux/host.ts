@@ -20,6 +20,7 @@ import {
   textQuery,
   optionalFileQuery,
   createUnparsableOutputError,
+  type CommandOutputOrigin,
   type Query,
 } from '../core/query.ts';
 
@@ -100,10 +101,17 @@ export const osCodenameQuery: Query<string> = textQuery(
   },
 );
 
+/** The format for `parseClockReading`. It gives `%N` no width, which uutils either ignores or refuses. */
+export const clockFormat = '+%s.%N';
+
+/** Returns milliseconds since the epoch. A `date` without nanoseconds, such as BusyBox's, prints `%N`, `N` or nothing in their place. */
+export function parseClockReading(text: string, source: CommandOutputOrigin): number {
+  const [seconds, milliseconds] = matchOutputOrThrow(text, /^(\d{1,12})\.(?:(\d{3})\d{6}|%?N|)\s*$/, 'the time', source);
+  return Number(seconds) * 1000 + Number(milliseconds);
+}
+
 /** Returns the host's current time in milliseconds since the epoch. */
-export const hostTimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'date', '+%s%3N'), (text, source) => {
-  return Number(matchOutputOrThrow(text, /^(\d{12,15})\s*$/, 'milliseconds', source)[0]);
-});
+export const hostTimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'date', clockFormat), parseClockReading);
 
 /**
  * Returns a lower bound for the offset between the host's clock and ours. The host read its clock at an unknown moment during the query, so

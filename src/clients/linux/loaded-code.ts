@@ -7,6 +7,7 @@
 import type { LoadedFile } from '../../model/cves/interpreters.ts';
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { matchOutputOrThrow, nonEmptyLines, rawQuery, textQuery, type CommandOutputOrigin, type Query } from '../core/query.ts';
+import { clockFormat, parseClockReading } from './host.ts';
 
 /**
  * Prints the time and the current tick, and defines two functions of a process's folder. `is_nested` recognises the processes of
@@ -16,15 +17,16 @@ const preamble = [
   'read_start() { stat=$(cat "$1/stat") || return; set -- ${stat##*) }; start=${20}; };',
   'is_nested() { [ -e "$1/ns/pid" ] && ! [ "$1/root/usr" -ef /usr ] &&',
   '{ ! [ "$1/ns/pid" -ef /proc/self/ns/pid ] || grep -qE "/(docker|libpod)[-/][0-9a-f]{64}" "$1/cgroup"; }; };',
-  'now=$(date +%s%3N) && read_start /proc/self && echo "$now $start" || exit;',
+  `now=$(date ${clockFormat}) && read_start /proc/self && echo "$now $start" || exit;`,
 ].join(' ');
 
 const tickMs = 10;
 
 /** Reads the preamble's line, and returns a function that converts a tick to the machine's time. */
 function parseClock(line: string, source: CommandOutputOrigin): (ticks: string) => number {
-  const [nowMs, nowTicks] = matchOutputOrThrow(line, /^(\d{12,15}) (\d{1,15})$/, 'the time', source);
-  return (ticks) => Number(nowMs) - (Number(nowTicks) - Number(ticks)) * tickMs;
+  const [now, nowTicks] = matchOutputOrThrow(line, /^(\S{1,30}) (\d{1,15})$/, 'the time', source);
+  const nowMs = parseClockReading(now, source);
+  return (ticks) => nowMs - (Number(nowTicks) - Number(ticks)) * tickMs;
 }
 
 /** Prints each mapped file that was replaced or may be an interpreter, with the start of the oldest process that has it. */

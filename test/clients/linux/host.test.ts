@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { assertProperty } from '../../support/property.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import * as host from '../../../src/clients/linux/host.ts';
 import { pveVersionQuery } from '../../../src/clients/linux/host.ts';
@@ -50,12 +52,22 @@ test('reads the release code name, quoted or not', () => {
 });
 
 test('compares a clock with the midpoint of the round trip, allowing for a slow response', () => {
-  assert.equal(parsed(host.hostTimeQuery, '1795255137123\n'), 1795255137123);
   assert.deepEqual(host.estimateClockOffset(knownValue(10_500), { beforeMs: 10_000, afterMs: 10_200 }), knownValue(300));
   assert.deepEqual(host.estimateClockOffset(knownValue(9_000), { beforeMs: 10_000, afterMs: 10_200 }), knownValue(-1000));
   assert.deepEqual(host.estimateClockOffset(knownValue(13_900), { beforeMs: 10_000, afterMs: 14_000 }), knownValue(0));
   assert.deepEqual(host.estimateClockOffset(unknownValue('why'), { beforeMs: 0, afterMs: 0 }), unknownValue('why'));
-  assertUnparsable(() => parsed(host.hostTimeQuery, '1795255137\n'), { command: 'date +%s%3N', field: /^milliseconds$/ });
+});
+
+test('reads the clock to the millisecond, or to the second where date has no nanoseconds', () => {
+  assertProperty(
+    fc.property(fc.integer({ min: 0, max: 4e12 }), fc.stringMatching(/^\d{6}$/), (ms, rest) => {
+      const digits = `${ms}`.padStart(4, '0');
+      assert.equal(parsed(host.hostTimeQuery, `${digits.slice(0, -3)}.${digits.slice(-3)}${rest}\n`), ms);
+    }),
+  );
+  for (const text of ['1795255137.%N\n', '1795255137.N\n', '1795255137.\n']) assert.equal(parsed(host.hostTimeQuery, text), 1795255137000);
+  for (const text of ['1795255137\n', '1795255137.12345\n'])
+    assertUnparsable(() => parsed(host.hostTimeQuery, text), { command: 'date +%s.%N', field: /^the time$/ });
 });
 
 test('reads whether the clock is synchronised and rejects any other value', () => {

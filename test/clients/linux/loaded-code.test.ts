@@ -6,7 +6,7 @@ import { changedServiceFilesQuery, loadedFilesQuery } from '../../../src/clients
 import { assertProperty } from '../../support/property.ts';
 import { parsed } from '../command-results.ts';
 
-const header = '1800000000000 90000\n';
+const header = '1800000000.000000000 90000\n';
 
 test('dates each file by the ticks since its process started, and counts only files of the system as replaced', () => {
   assert.deepEqual(parsed(loadedFilesQuery, `${header}89900 /usr/bin/perl\n0 /usr/lib/libz.so.1 (deleted)\n0 /tmp/php1 (deleted)\n`), {
@@ -27,7 +27,7 @@ test('tolerates a process that has exited, but not one that cannot be read', () 
 test('reads any file name, however far the ticks are shifted', () => {
   assertProperty(
     fc.property(fc.string(), fc.nat(), (name, ticks) => {
-      const { files } = parsed(loadedFilesQuery, `1800000000000 ${ticks + 100}\n${ticks} /opt/${name} (deleted)\n`);
+      const { files } = parsed(loadedFilesQuery, `1800000000.000000000 ${ticks + 100}\n${ticks} /opt/${name} (deleted)\n`);
       assert.deepEqual(files, [{ path: `/opt/${name}`, sinceMs: 1_799_999_999_000 }]);
     }),
   );

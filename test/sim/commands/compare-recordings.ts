@@ -75,7 +75,7 @@ export async function assertAsRecorded(compared: RecordingComparison): Promise<v
           .filter((line) => !compared.without?.test(line))
           .join('\n');
   assertSameForm('stdout', keep(simulated.stdout), keep(real.stdout), compared.typesOnly === true ? new Set() : nameLike);
-  assertSameForm('stderr', simulated.stderr, real.stderr, nameLike);
+  assertSameForm('stderr', keep(simulated.stderr), keep(real.stderr), nameLike);
 }
 
 function assertSameForm(stream: string, simulated: string, real: string, literalKeys: ReadonlySet<string>): void {
@@ -136,6 +136,7 @@ function normalizeVolatileText(text: string): string {
     .replace(/\d+\.\d+ [KMG]iB(\/s)?/g, '<bytes>')
     .replace(/\d\d:\d\d:\d\d/g, '<span>')
     .replace(/^\d+\.\d\d \d+\.\d\d$/gm, '<seconds> <seconds>')
+    .replace(/^\d+\.\d{9}$/gm, '<seconds>')
     .replace(/disk-(\d)\.(raw|qcow2)/g, 'disk-$1.<format>')
     .replace(/pve-manager\/\S+ \(running kernel: \S+\)/, 'pve-manager/<version> (running kernel: <kernel>)')
     .replace(/ +\n/g, '\n')

@@ -51,7 +51,7 @@ const alterations: readonly Alteration[] = [
   ['a warning before JSON', '10 -s -f json', (text) => `monclient: hunting zqmonitor.example at [2001:db8::5]:3300\n${text}`],
   ['versions without brackets', 'dist-upgrade', (text) => text.replace(/^Inst tzdata .*/m, 'Inst tzdata 2025a-1 => 2025b-1')],
   ['a login banner', '--include=*.conf', (text) => `Willkommen bei zqfirma, Gr\u00fc\u00dfe von zqadmin@zqfirma.example\n${text}`],
-  ['a decimal comma', 'date +%s%3N', (text) => text.replace(/\d{3}$/m, ',$&')],
+  ['a decimal comma', 'date +%s.%N', (text) => text.replace('.', ',')],
   ['truncated JSON', 'osd dump', (text) => text.slice(0, 260)],
 ];
 
