@@ -5,6 +5,7 @@
  */
 import { limitConcurrentGuestCommands, limitConcurrentPerlTools } from '../../src/ports/semaphore.ts';
 import {
+  getBatchDeadlineMs,
   ShellError,
   type CommandResult,
   type ShellCommand,
@@ -73,7 +74,7 @@ export function createSimShell(world: World, { ownNode, hooks = [], getSshPort =
       const node = outside ?? (isOwn ? own : world.findNode(name));
       const hostName = through === undefined ? (node?.name ?? name) : host.name;
       const shellCall: ShellCall = { index: ++calls, host: hostName, own: node === own, commands };
-      const deadlineMs = commands.reduce((longest, { deadlineMs: ms }) => Math.max(longest, ms), 0);
+      const deadlineMs = getBatchDeadlineMs(commands);
       let open = true;
       const startedMs = world.timers.now();
 
@@ -254,7 +255,7 @@ async function executeCommands(
   if (cached !== undefined && 'answers' in cached) return cached.answers;
   const answers: CommandResult[] = [];
   let isSynchronous = true;
-  for (const [index, { argv, stdin }] of commands.entries()) {
+  for (const [index, { argv, stdin, isOptional, deadlineMs }] of commands.entries()) {
     const startedMs = world.timers.now();
     if (confined && /^(dnf|rpm)$/.test(argv[0])) {
       answers.push({
@@ -272,11 +273,22 @@ async function executeCommands(
     }
     const result = world.start(node, argv, stdin);
     if (result instanceof Promise) isSynchronous = false;
-    const { exitCode, stdout, stderr } = result instanceof Promise ? await result : result;
-    answers.push({ exitCode, stdout, stderr, tookMs: world.timers.now() - startedMs + (costs[index] ?? 0) });
+    const ended = result instanceof Promise ? await (isOptional === true ? killAtDeadline(world, result, deadlineMs) : result) : result;
+    answers.push({ ...ended, tookMs: world.timers.now() - startedMs + (costs[index] ?? 0) });
   }
   if (isSynchronous) cached?.keep(answers);
   return answers;
+}
+
+type Ending = Omit<CommandResult, 'tookMs'>;
+
+function killAtDeadline(world: World, result: Promise<Ending>, deadlineMs: number): Promise<Ending> {
+  return new Promise((resolve, reject) => {
+    const cancel = world.timers.after(deadlineMs, () =>
+      resolve({ exitCode: 137, stdout: '', stderr: '', failure: 'the command was killed by SIGKILL' }),
+    );
+    result.then(resolve, reject).finally(cancel);
+  });
 }
 
 interface ConnectionFailure {

@@ -113,8 +113,10 @@ export interface NodeSpec {
   /** The free space on each of the `esps` (700 by default), and the size of a kernel with its initrd (100). */
   readonly espFreeMib?: number;
   readonly kernelMib?: number;
-  /** Packages that are on hold in apt. */
+  /** Packages that are on hold in apt, locked to their version in dnf, or held by a constraint in apk's world. */
   readonly held?: readonly string[];
+  /** A command whose line contains one of these texts never ends, as if it touched a share whose server is gone. */
+  readonly blockedCommands?: readonly string[];
   /** Packages that a dist-upgrade would remove. */
   readonly removals?: readonly string[];
   /** Packages that `apt-get autoremove` would remove. */
@@ -243,6 +245,7 @@ export interface OsSpec extends Pick<
   NodeSpec,
   | 'pending'
   | 'held'
+  | 'blockedCommands'
   | 'installed'
   | 'unused'
   | 'kernel'

@@ -228,7 +228,7 @@ export class World {
 
   /** Like `execute`, but returns the result synchronously if the program takes no time, as most read-only programs do. */
   start(node: SimNode, argv: Argv, stdin = '', started?: (process: SimProcess) => void): SimCommandResult | Promise<SimCommandResult> {
-    if (!node.alive) return hangForever();
+    if (!node.alive || node.spec.blockedCommands?.some((text) => argv.join(' ').includes(text)) === true) return hangForever();
     const process = new SimProcess(this, node, argv, stdin);
     started?.(process);
     const { boots } = node;

@@ -4,7 +4,7 @@ import { formatDpkgAudit, installedPackagesQuery } from '../clients/apt/dpkg.ts'
 import { getPackageListsFetchedAtMs, lastAptUpdateTimeQuery, packageListAgeQueries } from '../clients/apt/package-lists.ts';
 import { readPackageState, readPinnedSimulation } from '../clients/apt/package-state.ts';
 import type { HostShell } from '../clients/core/command.ts';
-import { runQueries, tryQuery } from '../clients/core/query.ts';
+import { optionalQuery, runQueries, tryQuery } from '../clients/core/query.ts';
 import { osVersionQuery } from '../clients/linux/support-dates.ts';
 import { backupServerPackage } from '../clients/proxmox/backup-server.ts';
 import type { Config } from '../config/schema.ts';
@@ -104,7 +104,7 @@ async function inspectNode(
   // `node` lists only the updates that the configuration selects. The full list comes from the cache that cluster discovery has filled.
   const [state, { updatedAtMs }] = await Promise.all([
     readPackageState(hostShell),
-    runQueries(hostShell, { updatedAtMs: lastAptUpdateTimeQuery }),
+    runQueries(hostShell, { updatedAtMs: optionalQuery(lastAptUpdateTimeQuery) }),
   ]);
   const { aptHolds, fetched } = state;
   const { rejections = knownValue([]) } = cluster;
@@ -192,7 +192,8 @@ async function inspectGuestOrMachine(
     return { patchStatus, row: { ...row, ...countOnly, readError: skipReason?.why ?? 'cannot read its pending updates' } };
   }
 
-  const apt = nonApt === undefined ? await runQueries(hostShell, { ...packageListAgeQueries, held: heldPackagesQuery }) : undefined;
+  const apt =
+    nonApt === undefined ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
   const rejected = nonApt === undefined ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
   if (!rejected.known) return { patchStatus, row: { ...row, readError: rejected.why } };
   const { changelogs, fixes } =

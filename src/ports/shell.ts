@@ -35,6 +35,17 @@ export interface ShellCommand {
   readonly maxOutputBytes?: number;
   /** Whether the command only reads or also changes something. A dry run refuses commands that change something. */
   readonly effect: 'reads' | 'changes';
+  /** In a batch, such a command fails alone: if it times out or sudo refuses it, its result has a `failure`, and the others still run. */
+  readonly isOptional?: true;
+}
+
+/** The time that the required commands of a batch are sure to have if all optional ones time out. */
+const minRequiredShareMs = 15_000;
+
+/** Returns the timeout of a batch whose progress cannot be followed, as in a guest. */
+export function getBatchDeadlineMs(commands: readonly ShellCommand[]): number {
+  const optionalMs = commands.reduce((sum, { isOptional, deadlineMs }) => sum + (isOptional === true ? deadlineMs : 0), 0);
+  return Math.max(optionalMs === 0 ? 0 : optionalMs + minRequiredShareMs, ...commands.map(({ deadlineMs }) => deadlineMs));
 }
 
 export interface CommandResult {

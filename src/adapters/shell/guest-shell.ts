@@ -13,6 +13,7 @@ import { formatDuration } from '../../model/text/format.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
 import {
+  getBatchDeadlineMs,
   ShellError,
   type CommandResult,
   type Argv,
@@ -196,10 +197,13 @@ export function createGuestShell(
   const runBatch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
     const mark = createRandomOutputDelimiter(random);
     const [{ argv }] = commands;
-    // Each command has its own timeout inside the guest, but the whole batch is limited to the longest of them.
-    const deadlineMs = Math.max(...commands.map((command) => command.deadlineMs));
+    // Each command has its own timeout inside the guest, but the node sees only the end of the whole batch.
+    const deadlineMs = getBatchDeadlineMs(commands);
     const maxOutputBytes = Math.max(2 * DEFAULT_MAX_OUTPUT_BYTES, ...commands.map((command) => command.maxOutputBytes ?? 0));
-    const script = buildCommandBatchScript(commands.map(extendTimeout), 'none');
+    const script = buildCommandBatchScript(
+      commands.map((command) => (command.isOptional === true ? command : extendTimeout(command))),
+      'none',
+    );
     const result = await runInGuest(host, { argv, script, mark, stdin: `${mark}\n`, effect: 'reads', deadlineMs, maxOutputBytes });
     const output = new CommandBatchOutputParser(mark, commands);
     const results = [...output.push('stdout', Buffer.from(result.stdout)), ...output.push('stderr', Buffer.from(result.stderr))];

@@ -64,8 +64,11 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
   });
   const fail = (kind: 'no-answer' | 'unreachable', detail: string) => new ShellError(kind, host.name, argv, detail);
   switch (end.kind) {
-    case 'timeout':
-      throw fail('no-answer', `no answer within ${formatDuration(deadlineMs)}, so the command was killed`);
+    case 'timeout': {
+      const failure = `no answer within ${formatDuration(deadlineMs)}, so the command was killed`;
+      if (onKilled === 'answers' && command.isOptional === true) return { ...result(137), failure };
+      throw fail('no-answer', failure);
+    }
     case 'too-long':
       if (onKilled === 'answers') return { ...buildOutputTooLargeResult(command), tookMs: clock.elapsed() - started };
       throw fail('no-answer', formatOutputLimitError(command));

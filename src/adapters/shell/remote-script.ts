@@ -13,14 +13,15 @@ const EXPORTS = `export ${posixQuoteAll(Object.entries(COMMAND_ENV).map(([name, 
 
 /**
  * This shell snippet sets `$e` to `timeout` if that program works, which is not the case on some minimal systems. Commands run under
- * `timeout` so that they end even if the connection breaks. Commands run with sudo are the exception, because only root could kill them.
+ * `timeout` so that they end even if the connection breaks. Commands run with sudo are the exception, because only root could kill them:
+ * sudo itself runs `timeout`, and only for an optional command.
  */
 const DETECT_TIMEOUT = 'e=; timeout 9 true 2>/dev/null && e=timeout';
 
 /** Builds a script that prints a marker line on stdout and stderr, runs one command, and ends with that command's exit status or signal. */
 export function buildSingleCommandScript(command: ShellCommand, elevation: PrivilegeElevation, marker: string): string {
   const input = command.stdin === undefined ? ' </dev/null' : '';
-  return `echo ${marker} 0; echo ${marker} 0 >&2; ${buildPreamble(elevation)}; ${buildInvocation(command, elevation)}${input}`;
+  return `echo ${marker} 0; echo ${marker} 0 >&2; ${buildPreamble(elevation === 'none')}; ${buildInvocation(command, elevation, false)}${input}`;
 }
 
 /**
@@ -31,29 +32,32 @@ export function buildCommandBatchScript(commands: readonly ShellCommand[], eleva
   return [
     'read -r m || exit',
     'f() { echo "$m $1" && echo "$m $1" >&2 || exit; }',
-    buildPreamble(elevation),
+    buildPreamble(elevation === 'none' || commands.some(({ isOptional }) => isOptional)),
     'f 0',
-    ...commands.map((command) => `(${buildInvocation(command, elevation)}) </dev/null; f $?`),
+    ...commands.map((command) => `(${buildInvocation(command, elevation, command.isOptional === true)}) </dev/null; f $?`),
   ].join('\n');
 }
 
-function buildPreamble(elevation: PrivilegeElevation): string {
-  return elevation === 'none' ? `${EXPORTS}; ${DETECT_TIMEOUT}` : EXPORTS;
+function buildPreamble(usesTimeout: boolean): string {
+  return usesTimeout ? `${EXPORTS}; ${DETECT_TIMEOUT}` : EXPORTS;
 }
 
 /**
  * Builds the shell code that runs one command. The code first checks that the program exists, because sudo may report a missing program
  * exactly like a forbidden one (exit code 1) if sudoers lists full paths.
+ *
+ * @param failsAlone If true, the host kills the command at its deadline, before our own timeout would end the whole batch.
  */
-function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: PrivilegeElevation): string {
+function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: PrivilegeElevation, failsAlone: boolean): string {
   const name = posixQuote(argv[0]);
   const exists = `command -v ${name} >/dev/null || { printf '%s: not found\n' ${name} >&2; exit 127; }; `;
   // A mutating command gets SIGTERM instead of SIGKILL, so that it can clean up.
   const signal = effect === 'reads' ? '-s KILL ' : '';
-  if (elevation === 'none') return `${exists}exec \${e:+$e ${signal}${getRemoteTimeoutS(deadlineMs)}} ${posixQuoteAll(argv)}`;
+  const timeout = `\${e:+$e ${signal}${failsAlone ? Math.ceil(deadlineMs / 1000) : getRemoteTimeoutS(deadlineMs)}} `;
+  if (elevation === 'none') return `${exists}exec ${timeout}${posixQuoteAll(argv)}`;
   return (
     `command -v sudo >/dev/null || { echo 'sudo: required, but not installed' >&2; exit 1; }; ` +
-    `${exists}exec sudo -n -- ${posixQuoteAll(argv)}`
+    `${exists}exec sudo -n -- ${failsAlone ? timeout : ''}${posixQuoteAll(argv)}`
   );
 }
 
@@ -76,7 +80,7 @@ export function findSudoRefusal(exitCode: number, stderr: string): string | unde
 // with LC_ALL=C.
 const SUDO_REFUSALS = [
   /^sudo(-rs)?: .*\brequired\b/i,
-  /^sudo(-rs)?: sorry\b/i,
+  /^sudo(-rs)?: (I'm )?sorry\b/i,
   /^sudo(-rs)?: .*\bsudoers\b/,
   /^Sorry, user \S+ (is not allowed to execute|may not run sudo)/,
   /^\S+ is not (in the sudoers file|allowed to run sudo)/,

@@ -5,7 +5,15 @@ import type { NetworkDeviceSshLogin } from '../../model/guests/guest.ts';
 import type { CredentialsByConfigKey } from '../../model/network/credentials.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
-import { ShellError, type CommandResult, type Argv, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
+import {
+  getBatchDeadlineMs,
+  ShellError,
+  type CommandResult,
+  type Argv,
+  type ShellCommand,
+  type Host,
+  type Shell,
+} from '../../ports/shell.ts';
 import type { Deadline } from '../shell/deadline.ts';
 import { DEFAULT_MAX_OUTPUT_BYTES } from '../shell/environment.ts';
 import { clusterHostKeyFiles, readKnownHostKeys, type HostKeyFiles } from './host-keys.ts';
@@ -87,7 +95,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
       results.push({ ...commandResult, tookMs: clock.elapsed() - since });
       since = clock.elapsed();
       const next = commands[results.length];
-      if (next !== undefined) deadline.renew(next.deadlineMs);
+      if (next !== undefined) deadline.renew(getWaitInBatchMs(next));
     };
     const getCurrentCommand = (): ShellCommand => commands[results.length] ?? first;
     const createHandler =
@@ -98,7 +106,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
       };
     const request = {
       host,
-      deadlineMs: first.deadlineMs,
+      deadlineMs: getWaitInBatchMs(first),
       script: wrapInPosixShell(buildCommandBatchScript(commands, elevation)),
       getCurrentArgv: () => getCurrentCommand().argv,
     };
@@ -150,11 +158,12 @@ export function createSshShell(options: SshShellOptions): SshShell {
 
     async runAll(host, commands) {
       const results = await runAllCommandsInBatches(commands, (remaining) => runBatch(host, remaining));
-      commands.forEach((command, index) => {
-        const result = results[index];
-        if (result !== undefined) assertSudoAllowed(host, command, result, elevation, user);
+      return results.map((result, index) => {
+        const command = commands[index];
+        if (command !== undefined && command.isOptional !== true) assertSudoAllowed(host, command, result, elevation, user);
+        const refusal = elevation === 'sudo' ? findSudoRefusal(result.exitCode, result.stderr) : undefined;
+        return refusal === undefined ? result : { ...result, failure: refusal };
       });
-      return results;
     },
 
     disconnect(host) {
@@ -217,6 +226,11 @@ async function openConnection(
 
 function createNotStartedError(host: Host, argv: Argv, user: string, output: string): ShellError {
   return new ShellError('login', host.name, argv, `the login shell of ${user} did not run the command: ${output}`);
+}
+
+/** The host itself ends an optional command at its deadline, so the wait for that result is longer. */
+function getWaitInBatchMs(command: ShellCommand): number {
+  return getBatchDeadlineMs([command]);
 }
 
 function assertSudoAllowed(host: Host, command: ShellCommand, result: CommandResult, elevation: PrivilegeElevation, user: string): void {

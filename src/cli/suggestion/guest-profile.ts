@@ -1,5 +1,5 @@
 /** Reads what decides the suggested settings of a guest. Nothing is changed. */
-import { runQueries } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries } from '../../clients/core/query.ts';
 import {
   applianceDetectionFilesQuery,
   detectVendorApplianceName,
@@ -61,7 +61,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     ...workloadQueries,
     system: osReleaseQuery,
     marks: applianceDetectionFilesQuery,
-    executables: runningExecutablesQuery,
+    executables: optionalQuery(runningExecutablesQuery),
     listeners: listeningPortsQuery,
     fuseMounts: fuseMountsQuery,
   });

@@ -224,6 +224,11 @@ export function ifInstalled<T>(query: Query<T>): Query<T | undefined> {
   return { ...query, parse: (result, host) => (result.exitCode === 127 ? undefined : query.parse(result, host)) };
 }
 
+/** Marks a query that the caller can do without. If it blocks, it alone is unknown, and the machine does not count as unresponsive. */
+export function optionalQuery<T>(query: Query<T>): Query<T> {
+  return { ...query, command: { ...query.command, isOptional: true } };
+}
+
 export function nonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line.trim() !== '');
 }

@@ -2,7 +2,7 @@
 import { listPackagesChangedSinceBoot, packageInstallTimesQuery, packagesOwningFilesQuery } from '../../clients/apt/dpkg.ts';
 import { installedSourceVersionsQuery } from '../../clients/apt/source-packages.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { runQueries, tryQuery } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries, tryQuery } from '../../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
 import { runningKernelQuery } from '../../clients/linux/kernel.ts';
 import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
@@ -21,7 +21,7 @@ export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFact
       times: packageInstallTimesQuery(['*']),
       nowMs: hostTimeQuery,
       uptimeS: uptimeQuery,
-      loaded: loadedFilesQuery,
+      loaded: optionalQuery(loadedFilesQuery),
     });
     if (!installed.known) return undefined;
     const owners = loaded.known ? await findOwningPackages(hostShell, loaded.value.replaced) : loaded;

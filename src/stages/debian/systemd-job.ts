@@ -5,7 +5,7 @@ import { aptStatusQuery } from './clients/apt-status.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import { findFailureCauseInLog } from '../../clients/core/failure-cause.ts';
 import { wasDpkgKilled } from '../../clients/apt/failure-causes.ts';
-import { runQuery, runQueries, type Query } from '../../clients/core/query.ts';
+import { optionalQuery, runQuery, runQueries, type Query } from '../../clients/core/query.ts';
 import {
   resetFailedUnit,
   getLogSinceLastStart,
@@ -76,12 +76,14 @@ async function readStateAndReportProgress(
   onProgress: AptProgressListener,
 ): Promise<SystemdUnitState> {
   const part = buildNextLogQuery(shell, unit, context);
-  const queries = { state: unitStateQuery(unit), doing: aptStatusQuery };
+  const queries = { state: unitStateQuery(unit), doing: optionalQuery(aptStatusQuery) };
   const {
     state,
     doing: progress,
     log,
-  } = part === undefined ? { ...(await runQueries(shell, queries)), log: undefined } : await runQueries(shell, { ...queries, log: part });
+  } = part === undefined
+    ? { ...(await runQueries(shell, queries)), log: undefined }
+    : await runQueries(shell, { ...queries, log: optionalQuery(part) });
   const now = unwrapQueryResultOrThrow(state);
   if (now.kind !== 'working') return now;
   if (progress.known && progress.value !== undefined) await onProgress(progress.value);

@@ -12,7 +12,7 @@ import {
 import { bootIdQuery, holdFilesQuery } from '../../clients/linux/host.ts';
 import { clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
-import { runQueries } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
 import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
@@ -81,7 +81,7 @@ export const createAptUpgradeHandler = (
 ): UpgradeHandler & Required<Pick<UpgradeHandler, 'remember'>> => ({
   remember: async (step, context) => {
     const { node, wholeBefore } = step;
-    const queries = { kept: unmergedConffilesQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) };
+    const queries = { kept: optionalQuery(unmergedConffilesQuery), hold: holdFilesQuery(context.runtime.config.hold_paths) };
     const [{ kept, hold }, now] = await Promise.all([runQueries(getHostShell(context, node), queries), readPreUpgradeState(step, context)]);
     assertMachineNotOnHold(node, hold, context);
     const { audit, pending } = preUpgradeStateCache.put(step.id, now, context);
@@ -290,7 +290,7 @@ const slowScriptThresholdMs = 10 * 60_000;
 /** Names the package script that a slow upgrade is waiting for. The script is only reported and never killed. */
 async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: RunContext): Promise<string | undefined> {
   if (getStepElapsedMs({ id }, context) < slowScriptThresholdMs) return undefined;
-  const { scripts } = await runQueries(getHostShell(context, node), { scripts: runningPackageScriptsQuery });
+  const { scripts } = await runQueries(getHostShell(context, node), { scripts: optionalQuery(runningPackageScriptsQuery) });
   const [longest] = valueOrDefault(scripts, []);
   return longest === undefined ? undefined : `${longest.name} has been running on ${node} for ${formatDuration(longest.forMs)}`;
 }

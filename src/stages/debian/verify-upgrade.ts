@@ -12,7 +12,7 @@ import {
   type InstalledVersions,
 } from '../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../clients/linux/host.ts';
-import { runQuery, runQueries } from '../../clients/core/query.ts';
+import { optionalQuery, runQuery, runQueries } from '../../clients/core/query.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { stripArchitecture, isPackageChangePending, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -64,7 +64,7 @@ export async function verifyUpgrade(
   const { node } = step;
   const shell = getHostShell(context, node);
   const [{ audit, installed, kept }, rejections] = await Promise.all([
-    runQueries(shell, { audit: dpkgAuditQuery, installed: installedPackagesQuery, kept: unmergedConffilesQuery }),
+    runQueries(shell, { audit: dpkgAuditQuery, installed: installedPackagesQuery, kept: optionalQuery(unmergedConffilesQuery) }),
     readRejections(shell.shell),
   ]);
   if (!audit.known) return { yes: false, evidence: audit.why };

@@ -1,7 +1,7 @@
 /** Finds the services whose package has replaced their program without restarting them. */
 import { packagesOwningFilesQuery } from '../../clients/apt/dpkg.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import { runQueryList } from '../../clients/core/query.ts';
+import { optionalQuery, runQueryList } from '../../clients/core/query.ts';
 import type { ServiceFile } from '../../clients/linux/loaded-code.ts';
 import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 
@@ -24,7 +24,7 @@ export async function readOutdatedServices(
   // dpkg may know `/usr/sbin` as `/sbin`.
   const owners = await runQueryList(
     hostShell,
-    files.map(({ path }) => packagesOwningFilesQuery([path, path.replace(/^\/usr\//, '/')])),
+    files.map(({ path }) => optionalQuery(packagesOwningFilesQuery([path, path.replace(/^\/usr\//, '/')]))),
   );
   const names = new Set(installed.map(({ name }) => stripArchitecture(name)));
   const isUpdated = owners.map((owner) => owner.known && owner.value.some((name) => names.has(name)));

@@ -1,6 +1,6 @@
 /** Reads which versions a machine with rpm has on disk, and whether it still runs older code. */
 import type { HostShell } from '../../clients/core/command.ts';
-import { runQueries } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries } from '../../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
 import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
 import type { PackagesInUseFacts } from '../../model/cves/fix-state.ts';
@@ -19,7 +19,7 @@ export async function readRpmPackagesInUse(hostShell: HostShell): Promise<Packag
     installed: rpmInstalledQuery,
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
-    loaded: loadedFilesQuery,
+    loaded: optionalQuery(loadedFilesQuery),
   });
   const all = combineQueryResults(results);
   if (!all.known) return undefined;

@@ -118,6 +118,13 @@ for (const [guest, onNode, kind] of [
     assert.deepEqual(await read(), { kind: 'exited', exitCode: 75, output: ["/no/it's $HOME does not exist"] });
   });
 
+  test(`an optional command that blocks in ${kind} fails alone`, async () => {
+    const blocking: ShellCommand = { ...reads('sh', '-c', 'sleep 600 | cat'), deadlineMs: 1_000, isOptional: true };
+    const [before, blocked, after] = await shell.runAll(guest, [reads('echo', 'a'), blocking, reads('echo', 'b')]);
+    assert.deepEqual([before?.stdout, blocked?.failure, after?.stdout], ['a\n', 'the command was killed by SIGKILL', 'b\n']);
+    assert.equal((await shell.run(guest, reads('true'))).exitCode, 0);
+  });
+
   test(`runs a batch in ${kind} as one call on the node, and continues after a missing command`, async () => {
     let calls = 0;
     const counted = createGuestShell((host, command) => (calls++, onNode(host, command)), createSystemRandom(), clock);

@@ -160,6 +160,12 @@ test('returns batch results in order and continues after a failed, missing or ki
   );
 });
 
+test('an optional command of a batch fails alone at its deadline', async () => {
+  const [blocked, next] = await shell.runAll(host, [{ ...reads('sleep', '600'), deadlineMs: 100, isOptional: true }, reads('echo', 'b')]);
+  assert.match(blocked?.failure ?? '', /^no answer within/);
+  assert.equal(next?.stdout, 'b\n');
+});
+
 test('rejects a batch command that changes something or needs stdin', async () => {
   await assert.rejects(shell.runAll(host, [{ argv: ['true'], deadlineMs: 1000, effect: 'changes' }]), TypeError);
   await assert.rejects(shell.runAll(host, [{ ...reads('cat'), stdin: 'x' }]), TypeError);

@@ -77,6 +77,8 @@ test('kills a command on its host at the deadline, even after the caller has gon
 for (const line of [
   'sudo: a password is required',
   'sudo: interactive authentication is required',
+  "sudo: I'm sorry ops. I'm afraid I can't do that",
+  "sudo-rs: I'm sorry ops. I'm afraid I can't do that",
   'sudo: a terminal is required to read the password; either use the -S option',
   'sudo: sorry, you must have a tty to run sudo',
   'sudo: required, but not installed',

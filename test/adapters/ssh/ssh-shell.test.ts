@@ -422,6 +422,17 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
   });
 
+  for (const elevation of ['none', 'sudo'] as const)
+    test(
+      `an optional command that blocks fails alone (elevation: ${elevation})`,
+      { skip: elevation === 'sudo' && !existsSync('/usr/bin/sudo') },
+      async () => {
+        const blocking: ShellCommand = { ...reads('sh', '-c', 'sleep 600 | cat'), deadlineMs: 1_000, isOptional: true };
+        const [blocked, next] = await shell({ elevation }).runAll(sshd.host, [blocking, reads('echo', 'b')]);
+        assert.deepEqual([blocked?.failure, next?.stdout], ['the command was killed by SIGKILL', 'b\n']);
+      },
+    );
+
   describe('through sudo', { skip: existsSync('/usr/bin/sudo') ? false : 'sudo is not installed' }, () => {
     test('reports a sudo denial as such, for a single command and a batch', async () => {
       const own = await start('ForceCommand exec sudo -n -u nobody /bin/sh -c "$SSH_ORIGINAL_COMMAND"');
@@ -431,6 +442,8 @@ describe('over ssh', { skip: withoutSshd }, () => {
       assert.equal(refused.isSudoRefusal, true);
       assert.deepEqual((await failure('login', one.runAll(own.host, [reads('true'), reads('stat', '/')]))).argv, ['true']);
       assert.equal((await one.run(own.host, reads('proxroll-no-such-program'))).exitCode, 127);
+      const [optional] = await one.runAll(own.host, [{ ...reads('true'), isOptional: true }]);
+      assert.equal(optional?.failure, 'sudo: a password is required');
     });
     test('every command is run by sudo on its own', async () => {
       const one = shell({ elevation: 'sudo' });

@@ -1,6 +1,6 @@
 /** Saves the logs that explain a guest's failure, because the rollback erases them. */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { runQueries, runQueryList } from '../../../clients/core/query.ts';
+import { optionalQuery, runQueries, runQueryList } from '../../../clients/core/query.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { serviceLogQuery, syslogTailQuery } from '../clients/startup.ts';
 import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
@@ -30,9 +30,9 @@ export async function saveGuestLogs(step: MachineStep, context: RunContext): Pro
 
 async function readFailureLogs(hostShell: HostShell, baseline: MachineHealthBaseline): Promise<string> {
   const { warnings, failed, syslog } = await runQueries(hostShell, {
-    warnings: journalWarningsQuery,
-    failed: failedUnitsQuery,
-    syslog: syslogTailQuery,
+    warnings: optionalQuery(journalWarningsQuery),
+    failed: optionalQuery(failedUnitsQuery),
+    syslog: optionalQuery(syslogTailQuery),
   });
   if (!warnings.known) return unwrapQueryResultOrThrow(syslog.known ? syslog : warnings);
   // proxroll's own jobs have their own logs, in which the arguments of configured commands are masked.
@@ -47,7 +47,7 @@ async function readFailureLogs(hostShell: HostShell, baseline: MachineHealthBase
     .flatMap(({ subject }) => (subject.kind === 'service' ? subject.name : []));
   const units = [...new Set([...newlyFailed, ...missing])].slice(0, maxUnits);
   if (units.length === 0) return warnings.value;
-  const logs = await runQueryList(hostShell, units.map(serviceLogQuery));
+  const logs = await runQueryList(hostShell, units.map(serviceLogQuery).map(optionalQuery));
   const sections = logs.map((log, index) => `== ${units[index]}\n${log.known ? log.value : `${log.why}\n`}`);
   return [...sections, `== warnings since the boot\n${warnings.value}`].join('\n');
 }

@@ -49,7 +49,7 @@ import {
   type HostPackageState,
 } from '../../../clients/apt/package-state.ts';
 import { unattendedUpgradesPackage, isUnattendedUpgradesActive } from '../../../clients/apt/unattended-upgrades.ts';
-import { runQueryList, runQueries, type Query, type QueryResults } from '../../../clients/core/query.ts';
+import { optionalQuery, runQueryList, runQueries, type Query, type QueryResults } from '../../../clients/core/query.ts';
 import { isShutdownScheduledQuery } from '../clients/scheduled-shutdown.ts';
 import { isShuttingDownQuery, failedUnitsQuery, pveServiceStatesQuery, proxrollUnitsQuery } from '../../../clients/linux/systemd.ts';
 import { isKexecDisabledQuery, isKernelLockedDownQuery, kexecUnsafeDriversQuery } from '../clients/boot/kexec.ts';
@@ -165,9 +165,9 @@ async function observeFacts(
     hold: holdFilesQuery(config.hold_paths),
     competingServices: competingServicesQuery,
     active: activeTasksQuery,
-    backupLogs: backupLogsQuery,
-    madeBackups: finishedBackupsQuery,
-    taskHistory: taskHistoryQuery,
+    backupLogs: optionalQuery(backupLogsQuery),
+    madeBackups: optionalQuery(finishedBackupsQuery),
+    taskHistory: optionalQuery(taskHistoryQuery),
   });
   const { runningKernel, bootableKernels, kernelPins, bootLoader, knowsOneShot, ownDefault, grubFolder, grubDefault, savedEntry, ...rest } =
     results;
@@ -384,7 +384,7 @@ async function readNeedrestart(
 ): Promise<Pick<HostFacts, 'restarts'>> {
   if (!installed.known || installed.value['needrestart'] === undefined) return {};
   if (!changed.known || !changed.value.some(isCoveredByNeedrestart)) return {};
-  const [restarts] = await runQueryList(target, [needrestartQuery]);
+  const [restarts] = await runQueryList(target, [optionalQuery(needrestartQuery)]);
   return { restarts };
 }
 
