@@ -92,11 +92,15 @@ export class SimAptState {
   }
 
   /**
-   * The packages that a dist-upgrade would install now, which excludes held packages. A new package that was interrupted while
-   * unpacking counts as installed in the candidate version, so only `--reinstall` repairs it (seen with apt 2.6).
+   * The packages that a dist-upgrade would install now, which excludes held packages and those whose origin begins with
+   * `low-priority`. A new package that was interrupted while unpacking
+   * counts as installed in the candidate version, so only `--reinstall` repairs it (seen with apt 2.6).
    */
   get upgradable(): readonly SimPendingPackage[] {
-    return this.pending.filter(({ name, from }) => !this.held.includes(name) && !(from === undefined && this.states.get(name) === 'iHR'));
+    return this.pending.filter(
+      ({ name, from, origin }) =>
+        !this.held.includes(name) && !origin.startsWith('low-priority') && !(from === undefined && this.states.get(name) === 'iHR'),
+    );
   }
 
   /** Returns the packages as they are now, unaffected by later changes. */

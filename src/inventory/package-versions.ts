@@ -63,7 +63,7 @@ async function readMachineVersions(hostShell: HostShell, name: string): Promise<
   if (!system.known) return undefined;
   const nonApt = nonAptDistributions.find(({ family }) => system.value.family.includes(family));
   if (nonApt === undefined) return readAptVersions(hostShell, name, []);
-  const { pending } = await nonApt.readPackages(hostShell);
+  const pending = await nonApt.simulateUpgrade(hostShell, { mayKeepBack: true });
   if (!pending.known) return undefined;
   const changes = pending.value.changes.filter((change) => change.name === name);
   return { installed: changes.flatMap(({ from }) => from ?? []), offered: changes.map(({ to }) => to) };

@@ -108,7 +108,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   brokenRepositoryVersionsQuery: () => [['vim'], []],
   packageRepositoriesQuery: () => [['vim']],
   offeredVersionsQuery: () => ['vim'],
-  apkPartialUpgradeSimulationQuery: () => [['vim']],
+  ...same('apkUpgradeSimulationQuery dnfUpgradeSimulationQuery', () => [{ ignored: ['vim'] }]),
   parseUnitFacts: (text) => [text, source],
   parseRejections: (text) => [text],
   aptTrialQuery: () => [[]],
@@ -153,7 +153,15 @@ const calls: Readonly<Record<string, Arguments>> = {
 };
 
 /** These functions parse no output themselves, or receive the parser as an argument. */
-const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'ifInstalled', 'splitCommandLineAtSpaces']);
+const noReaders = new Set([
+  'rawQuery',
+  'jsonQuery',
+  'textQuery',
+  'optionalFileQuery',
+  'ifInstalled',
+  'optionalQuery',
+  'splitCommandLineAtSpaces',
+]);
 
 interface Reader {
   readonly name: string;

@@ -52,8 +52,6 @@ const mayBeSilent = new Set([
     'podmanContainersQuery',
     'guestPoolsQuery',
     'nameServersQuery',
-    'dnfUpgradesQuery',
-    'dnfSecurityUpgradesQuery',
     'zypperUpdateCountQuery',
     'applianceDetectionFilesQuery',
     'openrcStartedServicesQuery',

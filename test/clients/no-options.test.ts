@@ -15,7 +15,8 @@ import { containerFactsQuery } from '../../src/clients/linux/containers.ts';
 import { unitFactsQuery } from '../../src/clients/linux/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
-import { apkPartialUpgradeSimulationQuery, apkUpgradeArgv, dnfUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
+import { apkUpgradeSimulationQuery, apkUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
+import { dnfUpgradeArgv, dnfUpgradeSimulationQuery } from '../../src/stages/os-patching/clients/dnf.ts';
 import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
@@ -99,8 +100,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   brokenRepositoryVersionsQuery: [(name) => brokenRepositoryVersionsQuery([name], [])],
   packageRepositoriesQuery: [(name) => packageRepositoriesQuery([name])],
   offeredVersionsQuery: [offeredVersionsQuery],
-  apkPartialUpgradeSimulationQuery: [(word) => apkPartialUpgradeSimulationQuery([word])],
-  apkUpgradeArgv: [(word) => apkUpgradeArgv([word])],
+  apkUpgradeSimulationQuery: [(word) => apkUpgradeSimulationQuery({ ignored: [word] })],
+  apkUpgradeArgv: [(word) => apkUpgradeArgv({ ignored: [word] })],
   autofsMapQuery: [autofsMapQuery],
   mountUnitQuery: [mountUnitQuery],
   kernelRouteQuery: [kernelRouteQuery],
@@ -163,7 +164,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
     (word) => datastores.takeDatastoreOfflineCommand('x', word),
   ],
   bringDatastoreOnlineCommand: [datastores.bringDatastoreOnlineCommand],
-  dnfUpgradeArgv: [(word) => dnfUpgradeArgv([{ name: word, to: '1' }])],
+  dnfUpgradeArgv: [(word) => dnfUpgradeArgv({ chosen: [word] }), (word) => dnfUpgradeArgv({ ignored: [word] })],
+  dnfUpgradeSimulationQuery: [(word) => dnfUpgradeSimulationQuery({ chosen: [word] })],
   diskSpaceQuery: [(word) => diskSpaceQuery(['/', word])],
   packageInstallTimesQuery: [(word) => packageInstallTimesQuery([word])],
   fileContentQuery: [exporters.fileContentQuery],
@@ -234,6 +236,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
+  'optionalQuery',
   'aptTrialQuery',
   'backupJobsQuery',
   'activeTriggersQuery',

@@ -33,7 +33,7 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
     const { name, from, to } = pending;
     return {
       pending,
-      line: `(${index + 1}/${length}) ${from === undefined ? `Installing ${name} (${to})` : `Upgrading ${name} (${from} -> ${to})`}`,
+      line: `(${`${index + 1}`.padStart(`${length}`.length)}/${length}) ${from === undefined ? `Installing ${name} (${to})` : `Upgrading ${name} (${from} -> ${to})`}`,
     };
   });
   if (argv.includes('-s')) {

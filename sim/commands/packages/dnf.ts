@@ -1,31 +1,84 @@
-/** Simulates `dnf` and `rpm` in a Fedora guest (recordings `dnf5-*` and `rpm-dnf5`). */
+/** Simulates `dnf` and `rpm` in a Fedora guest (recordings `dnf5-*` and `rpm-dnf5`). It has `best=True`, as RHEL's relatives do. */
 import { writePackage } from '../../guests/disk-writes.ts';
 import { applyPackageInstall } from '../../packages/apt.ts';
 import type { SimPendingPackage } from '../../packages/apt-state.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDnf(process: SimProcess): number | Promise<number> {
-  const { argv, node, world } = process;
+  const { argv, world } = process;
   if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
-  const { upgradable } = node.apt;
-  if (argv.includes('repoquery')) {
-    for (const { name, to, origin } of upgradable)
-      if (!argv.includes('--security') || /security/i.test(origin)) process.out(`${name} ${withEpoch(to)} updates`);
-    return 0;
-  }
   if (!argv.includes('upgrade')) return process.fail(2, `Unknown argument "${argv.at(-1) ?? ''}" for command "dnf5".`);
-  const wanted = upgradable.filter(({ name, to }) => argv.includes(`${name}-${withEpoch(to)}`));
-  const needed = upgradable.filter((item) => !wanted.includes(item) && wanted.some(({ needs }) => needs.includes(item.name)));
-  const excluded = needed.find(({ name, to }) => argv.includes(`--exclude=${name}-${withEpoch(to)}`));
-  if (excluded !== undefined)
-    return process.fail(
-      1,
-      'Failed to resolve the transaction:',
-      `  - package ${excluded.name}-${excluded.to} is filtered out by exclude filtering`,
-    );
-  if (wanted.length > 0) return runUpgrade(process, [...needed, ...wanted]);
+  process.err('Updating and loading repositories:', 'Repositories loaded.');
+  const { incoming, skipped, problem } = solveUpgrade(process);
+  if (problem !== undefined && !argv.includes('--nobest')) return process.fail(1, 'Failed to resolve the transaction:', problem);
+  if (argv.includes('-y') && incoming.length > 0) return runUpgrade(process, incoming);
+  printTable(process, incoming, skipped);
+  if (incoming.length > 0) return process.fail(1, 'Operation aborted by the user.');
   process.out('Nothing to do.');
   return 0;
+}
+
+interface Solution {
+  readonly incoming: readonly SimPendingPackage[];
+  readonly skipped: readonly SimPendingPackage[];
+  readonly problem: string | undefined;
+}
+
+/** A package on hold has a version lock. One from a repository with a low priority is taken only if its version is named. */
+function solveUpgrade({ argv, node }: SimProcess): Solution {
+  const { pending, upgradable, held } = node.apt;
+  const operands = argv.slice(argv.indexOf('upgrade') + 1).filter((word) => !word.startsWith('-'));
+  const isNamedWithVersion = ({ name, to }: SimPendingPackage): boolean => operands.includes(`${name}-${withEpoch(to)}`);
+  const usable = pending.filter(
+    (item) =>
+      !argv.includes(`--exclude=${item.name}`) && (upgradable.includes(item) || (isNamedWithVersion(item) && !held.includes(item.name))),
+  );
+  const listWithNeeds = (item: SimPendingPackage, found = new Set<SimPendingPackage>()): ReadonlySet<SimPendingPackage> => {
+    found.add(item);
+    for (const needed of pending) if (item.needs.includes(needed.name) && !found.has(needed)) listWithNeeds(needed, found);
+    return found;
+  };
+  const findMissing = (item: SimPendingPackage): SimPendingPackage | undefined =>
+    [...listWithNeeds(item)].find((one) => !usable.includes(one));
+  const wanted = usable
+    .filter((item) => (operands.length === 0 ? !isDependency(item, pending) : operands.includes(item.name) || isNamedWithVersion(item)))
+    .filter(({ origin }) => !argv.includes('--security') || /security/i.test(origin));
+  const skipped = wanted.filter((item) => findMissing(item) !== undefined);
+  const taken = new Set(wanted.flatMap((item) => (skipped.includes(item) ? [] : [...listWithNeeds(item)])));
+  const missing = skipped[0] && findMissing(skipped[0]);
+  return {
+    incoming: usable.filter((item) => taken.has(item)),
+    skipped,
+    problem: missing && `  - package ${missing.name}-${missing.to} is filtered out by exclude filtering`,
+  };
+}
+
+function isDependency({ name, from }: SimPendingPackage, others: readonly SimPendingPackage[]): boolean {
+  return from === undefined && others.some(({ needs }) => needs.includes(name));
+}
+
+function printTable(process: SimProcess, incoming: readonly SimPendingPackage[], skipped: readonly SimPendingPackage[]): void {
+  if (incoming.length + skipped.length === 0) return;
+  const added = incoming.filter(({ from }) => from === undefined);
+  const upgraded = incoming.filter((item) => !added.includes(item));
+  const sections = {
+    'Upgrading:': upgraded,
+    'Installing:': added.filter((item) => !isDependency(item, incoming)),
+    'Installing dependencies:': added.filter((item) => isDependency(item, incoming)),
+    'Skipping packages with broken dependencies:': skipped,
+  };
+  const listRows = (item: SimPendingPackage, isUpgrade: boolean): readonly (readonly string[])[] => [
+    [` ${item.name}`, 'x86_64', withEpoch(item.to), 'updates'],
+    ...(isUpgrade ? [[`   replacing ${item.name}`, 'x86_64', withEpoch(item.from ?? ''), '<unknown>']] : []),
+  ];
+  const header = ['Package', 'Arch', 'Version', 'Repository'];
+  const all = [header, ...[...incoming, ...skipped].flatMap((item) => listRows(item, upgraded.includes(item)))];
+  const widths = header.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));
+  const format = (row: readonly string[]): string => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(' ');
+  process.out(`${format(header)}      Size`);
+  for (const [heading, items] of Object.entries(sections).filter(([, { length }]) => length > 0))
+    process.out(heading, ...items.flatMap((item) => listRows(item, items === upgraded)).map((row) => `${format(row)}   0.0   B`));
+  process.out('', ...(incoming.length === 0 ? [] : ['Transaction Summary:', '']));
 }
 
 /** A package counts as installed even if its scriptlet fails. */

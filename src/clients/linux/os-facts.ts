@@ -4,7 +4,7 @@
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { rebootRequiringPackagePatterns, packageInstallTimesQuery, packagesOwningFilesQuery } from '../apt/dpkg.ts';
-import { diskSpaceQuery } from './host.ts';
+import type { FileSystemFacts } from '../../model/cluster/node.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -75,7 +75,7 @@ export const kernelAndRebootPackageInstallTimesQuery = packageInstallTimesQuery(
 export const kernelPackagesQuery = packagesOwningFilesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
 
 /** Packages write to these paths, each of which may be a separate file system. */
-export const directoriesWrittenByPackages = [
+const directoriesWrittenByPackages = [
   '/',
   '/usr',
   '/opt',
@@ -87,7 +87,22 @@ export const directoriesWrittenByPackages = [
   '/boot/firmware',
 ] as const;
 
-export const packageDiskSpaceQuery = diskSpaceQuery(directoriesWrittenByPackages);
+/** Reads disk space using only POSIX options. `df -P` exits with 1 if one of the paths does not exist. */
+export const packageDiskSpaceQuery: Query<readonly FileSystemFacts[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'df', '-P', '-k', ...directoriesWrittenByPackages),
+  ({ exitCode, stdout }, source, fail) => {
+    if (exitCode > 1) throw fail();
+    const rows = nonEmptyLines(stdout)
+      .slice(1)
+      .map((row): FileSystemFacts => {
+        const [total, free, mountPoint] = matchOutputOrThrow(row, / (\d+) +\d+ +(-?\d+) +(?:\d+%|-) +(\/.*)$/, 'a row', source);
+        return { mountPoint, totalBytes: Number(total) * 1024, freeBytes: Math.max(0, Number(free)) * 1024 };
+      });
+    const byMountPoint = new Map(rows.map((row) => [row.mountPoint, row]));
+    if (!byMountPoint.has('/')) throw createUnparsableOutputError(source, 'a row for /', stdout);
+    return [...byMountPoint.values()];
+  },
+);
 
 /** Reads the machine's clock in milliseconds. BusyBox knows only whole seconds. */
 export const machineTimeQuery: Query<number> = textQuery(

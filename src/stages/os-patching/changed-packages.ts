@@ -26,8 +26,6 @@ export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan,
 
 async function readPackagesToInstall(upgrade: MachineStep, planned: PackageSet, context: RunContext): Promise<PackageSet> {
   const system = nonAptDistributions.find(({ tool }) => getStepKindWithoutStage(upgrade.kind) === `${tool}-upgrade`);
-  // If the plan selects only some packages, dnf and apk install exactly those.
-  if (system !== undefined && planned.chosen !== undefined) return planned;
   await refreshMachineConnectionTarget(upgrade, context);
   const shell = getHostShell(context, upgrade.node);
   return unwrapQueryResultOrThrow(

@@ -36,7 +36,7 @@ import {
 import { runsSystemdQuery } from '../../clients/linux/systemd.ts';
 import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../clients/apt/unattended-upgrades.ts';
 import { guestStatusQuery } from '../../clients/proxmox/guests/qm-pct.ts';
-import { runQueries, tryQuery } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries, tryQuery } from '../../clients/core/query.ts';
 import { findGuestConfigByVmid } from '../../config/guest-patching.ts';
 import type { Config } from '../../config/schema.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
@@ -68,7 +68,8 @@ import { findFullBootPartition, readDiskShortage } from './disk-space.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
-import { countPendingUpdates, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
+import { countPendingUpdates, getUpgradeSolver, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
+import { chooseNonAptUpdates, withholdNonAptUpdates } from './non-apt-withholding.ts';
 import { suggestGuestAccessFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
 import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
@@ -331,7 +332,7 @@ async function queryMachine(input: WithholdingInput) {
     marks: applianceDetectionFilesQuery,
     runsSystemd: runsSystemdQuery,
     fuseMounts: fuseMountsQuery,
-    rebootRequesters: rebootRequestingPackagesQuery,
+    rebootRequesters: optionalQuery(rebootRequestingPackagesQuery),
   });
   const series = await readKernelSeriesChange(host, results.pending, results.kernels, { ports, config });
   const withhold = (offered: PackageSet): Promise<QueryResult<PackageSet>> =>
@@ -349,18 +350,18 @@ async function queryMachine(input: WithholdingInput) {
 
 async function queryNonAptPackages(system: NonAptDistribution, input: WithholdingInput) {
   const { hostShell, config } = input;
-  const { pending: offered, changed, kernels, fileSystems } = await system.readPackages(hostShell);
-  const pending = offered.known
-    ? await withholdUpdates(offered.value, (pins) => system.withhold(hostShell, offered.value, pins), input)
+  const solver = getUpgradeSolver(system, hostShell);
+  // A conflict among the other updates must not keep security fixes away.
+  const offered = await solver.simulate({ mayKeepBack: config.upgrade === 'security' });
+  const available = offered.known
+    ? await withholdUpdates(offered.value, (pins) => withholdNonAptUpdates(solver, offered.value, pins), input)
     : offered;
-  const wanted = mapQueryResult(pending, (set): PackageSet => {
-    if (config.upgrade === 'full') return set;
-    const chosen = selectSecurityUpdates(set, config.upgrade_also);
-    return recordSkippedUpdates(
-      { ...set, changes: set.changes.filter(({ name, to }) => chosen.includes(`${name}=${to}`)), chosen },
-      set,
-      [],
-    );
-  });
-  return { pending: wanted, available: pending, changed, kernels, fileSystems, audit: knownValue(''), rebootRequiredBy: knownValue([]) };
+  const pending =
+    config.upgrade === 'full' || !available.known
+      ? available
+      : mapQueryResult(
+          await chooseNonAptUpdates(solver, available.value, selectSecurityUpdates(available.value, config.upgrade_also)),
+          (set) => recordSkippedUpdates(set, available.value, []),
+        );
+  return { pending, available, ...(await system.readRestartFacts(hostShell)), audit: knownValue(''), rebootRequiredBy: knownValue([]) };
 }

@@ -4,25 +4,28 @@ import {
   apkRefreshArgv,
   apkUpgradeSimulationQuery,
   apkUpgradeArgv,
-  dnfRefreshArgv,
-  dnfSecurityUpgradesQuery,
-  dnfUpgradeArgv,
-  dnfUpgradesQuery,
   pacmanUpdateCountQuery,
   rpmInstalledQuery,
   findRunningKernelRpms,
   zypperUpdateCountQuery,
+  type RpmPackage,
+  type UpgradeRequest,
 } from './clients/package-managers.ts';
+import {
+  dnfRefreshArgv,
+  dnfSecuritySimulationQuery,
+  dnfUpgradeArgv,
+  dnfUpgradeSimulationQuery,
+  type DnfTransaction,
+} from './clients/dnf.ts';
 import { runCommandOrThrow, type HostShell } from '../../clients/core/command.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
-import { packageDiskSpaceQuery, type OsRelease } from '../../clients/linux/os-facts.ts';
+import type { OsRelease } from '../../clients/linux/os-facts.ts';
 import { runningKernelQuery } from '../../clients/linux/kernel.ts';
 import type { PackagesInUseFacts } from '../../model/cves/fix-state.ts';
 import { readRpmPackagesInUse } from './rpm-packages-in-use.ts';
-import { posixDiskSpaceQuery } from './clients/openrc.ts';
 import { runQueries, runQuery, type Query } from '../../clients/core/query.ts';
-import type { FileSystemFacts } from '../../model/cluster/node.ts';
-import type { PackageSet, WithheldVersion } from '../../model/packages/package-set.ts';
+import type { PackageChange, PackageSet } from '../../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { PackageManager } from '../../model/plan/step.ts';
 import type { Argv } from '../../ports/shell.ts';
@@ -32,7 +35,7 @@ import { removeDetachedJobCommand, detachedJobLogQuery, detachedJobStateQuery, s
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../debian/systemd-job.ts';
 import type { InstalledVersion } from '../../model/packages/rejected-installs.ts';
 import { readWithheldVersions } from '../debian/pending-packages.ts';
-import { withholdApkUpdates, withholdDnfUpdates } from './non-apt-withholding.ts';
+import { chooseNonAptUpdates, withholdNonAptUpdates, type UpgradeSolver } from './non-apt-withholding.ts';
 
 /** Runs a long command so that it survives a lost connection: as a systemd unit, or as a detached process if there is no systemd. */
 export interface BackgroundJobRunner {
@@ -77,21 +80,19 @@ export interface NonAptDistribution {
   readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
   readonly installedQuery: Query<readonly InstalledVersion[]>;
-  upgradeArgv(set: PackageSet): Argv;
-  /** Returns what is left of the available updates if these versions are withheld. */
-  withhold(hostShell: HostShell, available: PackageSet, pins: readonly WithheldVersion[]): Promise<QueryResult<PackageSet>>;
-  readPackages(hostShell: HostShell): Promise<NonAptPackageState>;
+  upgradeArgv(request: UpgradeRequest): Argv;
+  /** Asks the package manager's solver what `upgradeArgv` would do. */
+  simulateUpgrade(hostShell: HostShell, request: UpgradeRequest): Promise<QueryResult<PackageSet>>;
+  readRestartFacts(hostShell: HostShell): Promise<NonAptRestartFacts>;
   /** It is missing if the package manager identifies no security updates. */
   readonly readPackagesInUse?: (hostShell: HostShell) => Promise<PackagesInUseFacts | undefined>;
 }
 
-export interface NonAptPackageState {
-  readonly pending: QueryResult<PackageSet>;
+export interface NonAptRestartFacts {
   /** The packages that were installed since the last boot. */
   readonly changed: QueryResult<readonly string[]>;
   /** The packages that contain the running kernel. */
   readonly kernels: QueryResult<readonly string[]>;
-  readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
 }
 
 const fedora: NonAptDistribution = {
@@ -103,35 +104,25 @@ const fedora: NonAptDistribution = {
   refreshArgv: dnfRefreshArgv(),
   installedQuery: rpmInstalledQuery,
   readPackagesInUse: readRpmPackagesInUse,
-  upgradeArgv: ({ changes, withheld }) => dnfUpgradeArgv(changes, withheld),
-  withhold: (_hostShell, available, pins) => Promise.resolve(knownValue(withholdDnfUpdates(available, pins))),
-  readPackages: async (hostShell) => {
-    const { fileSystems, ...results } = await runQueries(hostShell, {
-      upgrades: dnfUpgradesQuery,
-      security: dnfSecurityUpgradesQuery,
+  upgradeArgv: dnfUpgradeArgv,
+  simulateUpgrade: async (hostShell, request) => {
+    const results = await runQueries(hostShell, {
+      upgrade: dnfUpgradeSimulationQuery(request),
+      security: dnfSecuritySimulationQuery,
       installed: rpmInstalledQuery,
-      nowMs: hostTimeQuery,
-      uptimeS: uptimeQuery,
-      running: runningKernelQuery,
-      fileSystems: packageDiskSpaceQuery,
     });
-    const all = combineQueryResults(results);
-    return {
-      fileSystems,
-      pending: mapQueryResult(all, ({ upgrades, security, installed }) => {
-        const versions = new Map(installed.map(({ name, version }) => [name, version]));
-        const isSecurity = new Set(security.map(({ name, to }) => `${name}=${to}`));
-        const changes = upgrades.map(({ name, to, origin }) => {
-          const from = versions.get(name);
-          return {
-            name,
-            ...(from === undefined ? {} : { from }),
-            to,
-            origin: isSecurity.has(`${name}=${to}`) ? `${origin}/security` : origin,
-          };
-        });
-        return { changes, removals: [], keptBack: [] };
+    return mapQueryResult(combineQueryResults(results), ({ upgrade, security, installed }) => toPackageSet(upgrade, security, installed));
+  },
+  readRestartFacts: async (hostShell) => {
+    const all = combineQueryResults(
+      await runQueries(hostShell, {
+        installed: rpmInstalledQuery,
+        nowMs: hostTimeQuery,
+        uptimeS: uptimeQuery,
+        running: runningKernelQuery,
       }),
+    );
+    return {
       kernels: mapQueryResult(all, ({ installed, running }) => findRunningKernelRpms(installed, running)),
       changed: mapQueryResult(all, ({ installed, nowMs, uptimeS }) =>
         installed.filter(({ installedAtS }) => installedAtS > nowMs / 1000 - uptimeS).map(({ name }) => name),
@@ -139,6 +130,18 @@ const fedora: NonAptDistribution = {
     };
   },
 };
+
+/** Of a package with several installed versions, such as a kernel, the latest to be installed counts. */
+function toPackageSet({ incoming, skipped }: DnfTransaction, security: DnfTransaction, installed: readonly RpmPackage[]): PackageSet {
+  const versions = new Map([...installed].sort((a, b) => a.installedAtS - b.installedAtS).map(({ name, version }) => [name, version]));
+  const fixed = new Set(security.incoming.flatMap(({ name, isDependency }) => (isDependency ? [] : name)));
+  const changes = incoming.map(({ name, to, origin }): PackageChange => {
+    const from = versions.get(name);
+    return { name, ...(from === undefined ? {} : { from }), to, origin: fixed.has(name) ? `${origin}/security` : origin };
+  });
+  const keptBack = skipped.filter((name) => versions.has(name) && changes.every((change) => change.name !== name));
+  return { changes, removals: [], keptBack };
+}
 
 const alpine: NonAptDistribution = {
   family: 'alpine',
@@ -148,17 +151,13 @@ const alpine: NonAptDistribution = {
   needsSystemd: false,
   refreshArgv: apkRefreshArgv(),
   installedQuery: apkInstalledQuery,
-  upgradeArgv: ({ withheld = [] }) => apkUpgradeArgv(withheld.flatMap(({ name, indirect }) => (indirect === true ? [] : name))),
-  withhold: withholdApkUpdates,
+  upgradeArgv: apkUpgradeArgv,
+  simulateUpgrade: async (hostShell, request) => (await runQueries(hostShell, { pending: apkUpgradeSimulationQuery(request) })).pending,
   // apk does not record when packages were installed, so `changed` is always empty.
-  readPackages: async (hostShell) => {
-    const { running, ...results } = await runQueries(hostShell, {
-      pending: apkUpgradeSimulationQuery,
-      fileSystems: posixDiskSpaceQuery,
-      running: runningKernelQuery,
-    });
+  readRestartFacts: async (hostShell) => {
+    const { running } = await runQueries(hostShell, { running: runningKernelQuery });
     // The suffix of the kernel release identifies its package: `6.12.8-0-lts` comes from `linux-lts`.
-    return { ...results, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
+    return { changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
   },
 };
 
@@ -174,10 +173,18 @@ export async function readPendingNonAptPackages(
   planned: PackageSet,
   hostShell: HostShell,
 ): Promise<QueryResult<PackageSet>> {
-  const [pins, { pending }] = await Promise.all([readWithheldVersions(planned, hostShell), system.readPackages(hostShell)]);
+  const [solver, { chosen }] = [getUpgradeSolver(system, hostShell), planned];
+  const [pins, available] = await Promise.all([
+    readWithheldVersions(planned, hostShell),
+    solver.simulate({ mayKeepBack: chosen !== undefined }),
+  ]);
   if (!pins.known) return pins;
-  if (!pending.known) return pending;
-  return system.withhold(hostShell, pending.value, pins.value);
+  const allowed = available.known ? await withholdNonAptUpdates(solver, available.value, pins.value) : available;
+  return chosen === undefined || !allowed.known ? allowed : chooseNonAptUpdates(solver, allowed.value, chosen);
+}
+
+export function getUpgradeSolver(system: NonAptDistribution, hostShell: HostShell): UpgradeSolver {
+  return { tool: system.tool, simulate: (request) => system.simulateUpgrade(hostShell, request) };
 }
 
 export function findPackageManager({ family }: OsRelease): PackageManager {

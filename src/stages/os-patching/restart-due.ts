@@ -9,7 +9,7 @@ import {
   uptimeQuery,
 } from '../../clients/linux/host.ts';
 import { bootIdAndPid1StartTimeQuery, kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
-import { runQueries, runQuery } from '../../clients/core/query.ts';
+import { optionalQuery, runQueries, runQuery } from '../../clients/core/query.ts';
 import { readUnusedSecurityFixes } from '../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../model/cves/security-fixes.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
@@ -52,7 +52,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   const { rebootRequiredBy, changed, kernels, serviceFiles } =
     nonApt === undefined
       ? await readDpkgFacts(hostShell)
-      : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]), serviceFiles: [] };
+      : { ...(await nonApt.readRestartFacts(hostShell)), rebootRequiredBy: knownValue([]), serviceFiles: [] };
   const systemReasons = listDueRestartReasons(
     {
       rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
@@ -93,7 +93,7 @@ async function readDpkgFacts(hostShell: HostShell) {
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
     kernels: kernelPackagesQuery,
-    serviceFiles: changedServiceFilesQuery,
+    serviceFiles: optionalQuery(changedServiceFilesQuery),
   });
   return {
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),

@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  apkUpgradeSimulationQuery,
-  dnfUpgradesQuery,
-  rpmInstalledQuery,
-} from '../../../src/stages/os-patching/clients/package-managers.ts';
+import { apkUpgradeSimulationQuery, rpmInstalledQuery } from '../../../src/stages/os-patching/clients/package-managers.ts';
+import { dnfUpgradeSimulationQuery } from '../../../src/stages/os-patching/clients/dnf.ts';
 import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { UnparsableOutputError } from '../../../src/clients/core/command.ts';
@@ -24,10 +21,15 @@ const tools: Readonly<Record<string, (name: string, version: string) => unknown>
   'apt-mark': (name) => parsed(heldPackagesQuery, `${name}\n`),
   'dpkg-query': (name, version) => parsed(installedPackagesQuery, `ii \t${name}\t${version}\n`),
   // In an RPM version, a dash may only precede the release.
-  dnf: (name, version) => parsed(dnfUpgradesQuery, `${name} 0:${version.replaceAll('-', '.')}-1 fedora\n`),
+  dnf: (name, version) =>
+    parsed(
+      dnfUpgradeSimulationQuery({}),
+      `Package Arch\nUpgrading:\n ${name} noarch 0:${version.replaceAll('-', '.')}-1 fedora 1 k\nTransaction Summary:\n`,
+      { exitCode: 1, stderr: 'Operation aborted.\n' },
+    ),
   rpm: (name, version) => parsed(rpmInstalledQuery, `${name} 0:${version.replaceAll('-', '.')}-1 1700000000\n`),
-  apk: (name, version) => parsed(apkUpgradeSimulationQuery, `(1/1) Upgrading ${name} (1-r0 -> ${version})\nOK: 9 MiB in 15 packages\n`),
-  'apk, removed': (name) => parsed(apkUpgradeSimulationQuery, `(1/1) Purging ${name} (1-r0)\nOK: 9 MiB in 15 packages\n`),
+  apk: (name, version) => parsed(apkUpgradeSimulationQuery({}), `(1/1) Upgrading ${name} (1-r0 -> ${version})\nOK: 9 MiB in 15 packages\n`),
+  'apk, removed': (name) => parsed(apkUpgradeSimulationQuery({}), `(1/1) Purging ${name} (1-r0)\nOK: 9 MiB in 15 packages\n`),
 };
 
 const noNames = [

@@ -4,38 +4,22 @@ import * as fc from 'fast-check';
 import {
   apkInstalledQuery,
   apkUpgradeSimulationQuery,
-  dnfSecurityUpgradesQuery,
-  dnfUpgradesQuery,
   pacmanUpdateCountQuery,
   rpmInstalledQuery,
   findRunningKernelRpms,
   zypperUpdateCountQuery,
 } from '../../../src/stages/os-patching/clients/package-managers.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { netstatListenersQuery, posixDiskSpaceQuery } from '../../../src/stages/os-patching/clients/openrc.ts';
+import { netstatListenersQuery } from '../../../src/stages/os-patching/clients/openrc.ts';
+import { packageDiskSpaceQuery } from '../../../src/clients/linux/os-facts.ts';
 import { toCommandResult, readRecording } from '../../support/recorded.ts';
 import { parsed } from '../command-results.ts';
 import { assertProperty } from '../../support/property.ts';
 
 const output = (name: string) => toCommandResult(readRecording('guests', name));
+const apkQuery = apkUpgradeSimulationQuery({});
 
 for (const tool of ['dnf', 'dnf5']) {
-  test(`reads pending updates from ${tool}, including security updates`, () => {
-    const names = dnfUpgradesQuery.parse(output(`${tool}-upgrades`), 'x').map(({ name, to }) => `${name} ${to}`);
-    assert.deepEqual(names, [
-      'broken 0:1.1-1',
-      'glibc 0:2.40-9.fc41',
-      'kernel-core 0:6.11.5-300.fc41',
-      'nginx 1:1.26.3-1.fc41',
-      'openssl-libs 0:3.2.2-9.fc41',
-    ]);
-    assert.deepEqual(
-      dnfSecurityUpgradesQuery.parse(output(`${tool}-upgrades-security`), 'x').map(({ name }) => name),
-      ['openssl-libs'],
-    );
-    assert.throws(() => dnfUpgradesQuery.parse(output(`${tool}-upgrades-unreachable`), 'x'), CommandFailedError);
-  });
-
   test(`reads installed packages from rpm alongside ${tool}`, () => {
     const installed = rpmInstalledQuery.parse(output(`rpm-${tool}`), 'x');
     assert.ok(
@@ -54,7 +38,7 @@ test('finds the packages of the running kernel by version, regardless of their n
 
 for (const tool of ['apk2', 'apk3']) {
   test(`reads the planned changes of ${tool}, even after a package script has failed`, () => {
-    assert.deepEqual(apkUpgradeSimulationQuery.parse(output(`${tool}-simulate`), 'x'), {
+    assert.deepEqual(apkQuery.parse(output(`${tool}-simulate`), 'x'), {
       changes: [
         { name: 'broken', from: '1.0-r0', to: '1.1-r0', origin: 'apk' },
         { name: 'busybox', from: '1.36.1-r28', to: '1.36.1-r29', origin: 'apk' },
@@ -66,19 +50,51 @@ for (const tool of ['apk2', 'apk3']) {
       keptBack: [],
     });
     for (const name of ['simulate-nothing', 'simulate-after-failure'])
-      assert.deepEqual(apkUpgradeSimulationQuery.parse(output(`${tool}-${name}`), 'x').changes, []);
+      assert.deepEqual(apkQuery.parse(output(`${tool}-${name}`), 'x').changes, []);
   });
 
   test(`does not treat missing ${tool} package lists as up to date`, () => {
-    assert.throws(() => apkUpgradeSimulationQuery.parse(output(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
+    assert.throws(() => apkQuery.parse(output(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
   });
 }
+
+for (const name of ['apk2-simulate-pinned', 'apk3-simulate-pinned', 'apk3-simulate-verbose'])
+  test(`reads a long list with a pinned, a held and a purged package (${name})`, () => {
+    const { changes, removals } = apkQuery.parse(output(name), 'x');
+    assert.deepEqual(
+      changes.map((change) => change.name).join(' '),
+      'apk-tools pcre2 zlib nginx pinned tool1 tool2 tool3 tool4 tool5 tool6 tool7 tool8',
+    );
+    assert.deepEqual(changes[4], { name: 'pinned', from: '1.0-r0', to: '2.0_rc1-r0', origin: 'apk' });
+    assert.deepEqual(removals, ['gone']);
+  });
+
+test('reads a list of any length from apk, whether or not its counter is padded', () => {
+  assertProperty(
+    fc.property(fc.integer({ min: 1, max: 1100 }), fc.boolean(), (total, isPadded) => {
+      const counter = (index: number) => `(${`${index + 1}`.padStart(isPadded ? `${total}`.length : 0)}/${total})`;
+      const lines = Array.from({ length: total }, (_, index) => `${counter(index)} Upgrading tool${index} (1-r0 -> 2-r0)\n`);
+      assert.equal(parsed(apkQuery, `${lines.join('')}OK: 9 MiB in 15 packages\n`).changes.length, total);
+    }),
+  );
+});
+
+test('ignores the steps of apk that change no version, and refuses one that it does not know', () => {
+  const read = (line: string) => parsed(apkQuery, `${line}\nOK: 9 MiB in 15 packages\n`);
+  for (const line of [
+    '(1/1) Updating pinning a@edge (1-r0)',
+    '(1/1) [APK unavailable, skipped] Reinstalling a (1-r0)',
+    '( 1/12) Downloading a-1-r0',
+  ])
+    assert.deepEqual(read(line), { changes: [], removals: [], keptBack: [] });
+  assert.throws(() => read('(1/1) Refreshing a (1-r0 -> 2-r0)'), /a package/);
+});
 
 test('rejects apk output that is truncated at any point', () => {
   const { stdout } = output('apk3-simulate');
   assertProperty(
     fc.property(fc.nat(stdout.lastIndexOf('OK: ') - 1), (length) => {
-      assert.throws(() => parsed(apkUpgradeSimulationQuery, stdout.slice(0, length)));
+      assert.throws(() => parsed(apkQuery, stdout.slice(0, length)));
     }),
   );
 });
@@ -105,11 +121,11 @@ test('parses BusyBox output', () => {
     { mountPoint: '/', totalBytes: 1_015_700 * 1024, freeBytes: 893_300 * 1024 },
     { mountPoint: '/boot', totalBytes: 94_808 * 1024, freeBytes: 61_000 * 1024 },
   ];
-  assert.deepEqual(parsed(posixDiskSpaceQuery, df), [root]);
+  assert.deepEqual(parsed(packageDiskSpaceQuery, df), [root]);
   const row2 = '/dev/vda1                94808   27000     61000  31% /boot\n';
   const missing = { exitCode: 1, stderr: "df: /boot/efi: can't find mount point\n" };
-  assert.deepEqual(parsed(posixDiskSpaceQuery, `${df}${row2}${row2}`, missing), [root, boot]);
-  assert.throws(() => parsed(posixDiskSpaceQuery, 'Filesystem\n'), /a row/);
+  assert.deepEqual(parsed(packageDiskSpaceQuery, `${df}${row2}${row2}`, missing), [root, boot]);
+  assert.throws(() => parsed(packageDiskSpaceQuery, 'Filesystem\n'), /a row/);
 });
 
 test("splits apk's installed packages into name and version, and refuses any other line", () => {

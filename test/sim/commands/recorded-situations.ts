@@ -53,12 +53,13 @@ const waits = (system: OsName, ...packages: readonly string[]): OsSpec => ({
   }),
 });
 const forFedora = [
-  'broken 0:1.0-1 0:1.1-1',
-  'glibc 0:2.40-3.fc41 0:2.40-9.fc41',
-  'kernel-core 0:6.11.4-300.fc41 0:6.11.5-300.fc41',
-  'nginx 1:1.26.2-1.fc41 1:1.26.3-1.fc41',
-  'openssl-libs 0:3.2.2-3.fc41 0:3.2.2-9.fc41 security',
+  { name: 'curl', from: '0:8.0-1', to: '0:8.1-1', needs: ['libcurl'] },
+  { name: 'expat', from: '0:2.5.0-3.el9', to: '0:2.5.0-5.el9' },
+  { name: 'libcurl', from: '0:8.0-1', to: '0:8.1-1' },
+  { name: 'newlib', to: '0:1-1' },
+  { name: 'openssl-libs', from: '1:3.2.2-1.el9', to: '1:3.2.2-9.el9', needs: ['newlib'] },
 ];
+const dnfRemarks = /^(Total size|After this| [A-Z]\w+ing: )/;
 const forAlpine = [
   'broken 1.0-r0 1.1-r0',
   'busybox 1.36.1-r28 1.36.1-r29',
@@ -314,8 +315,13 @@ export const recordedSituations: readonly RecordedSituation[] = [
   { what: 'no kernel any more that is loaded for kexec', recorded: 'kexec-unload' },
   { what: 'links of corosync', recorded: 'corosync-cfgtool-s' },
 
-  { what: 'what dnf would upgrade', recorded: 'dnf5-upgrades', inside: waits('fedora', ...forFedora) },
-  { what: 'what dnf would upgrade for security', recorded: 'dnf5-upgrades-security', inside: waits('fedora', ...forFedora) },
+  { what: 'dnf with nothing to upgrade', recorded: 'dnf5-simulate-nothing', inside: waits('fedora') },
+  {
+    what: 'what dnf would upgrade for a package',
+    recorded: 'dnf5-simulate-chosen',
+    inside: { system: 'fedora', pending: forFedora },
+    without: dnfRemarks,
+  },
   { what: 'what apk would do', recorded: 'apk3-simulate', inside: waits('alpine', ...forAlpine), without: size },
   { what: 'what apk would do with nothing to do', recorded: 'apk3-simulate-nothing', inside: waits('alpine'), without: size },
   {

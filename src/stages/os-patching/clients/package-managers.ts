@@ -1,6 +1,5 @@
 /**
- * Builds commands for package managers other than apt and parses their output. dnf 4 and 5 accept the same arguments. The parsers are based
- * on recorded output from dnf 4.14 and 5.4, apk 2.14 and 3.0, pacman and zypper.
+ * Builds commands for rpm, apk, pacman and zypper, and parses their output. The parsers are based on recorded output, from apk 2.14 and 3.0.
  */
 import { assertNotCliOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import {
@@ -16,28 +15,15 @@ import type { PackageChange, PackageSet } from '../../../model/packages/package-
 import type { InstalledVersion } from '../../../model/packages/rejected-installs.ts';
 import type { Argv } from '../../../ports/shell.ts';
 
-/** dnf 4 adds a line break of its own, so its output contains empty lines. */
-const dnfQueryFormat = '%{name} %{epoch}:%{version}-%{release} %{repoid}\\n';
-
-type Upgrade = Pick<PackageChange, 'name' | 'to' | 'origin'>;
-
-function buildDnfUpgradesQuery(...which: readonly string[]): Query<readonly Upgrade[]> {
-  return textQuery(
-    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', '-q', 'repoquery', '--upgrades', ...which, '--qf', dnfQueryFormat),
-    (text, source) =>
-      nonEmptyLines(text).map((line) => {
-        const [, name, to, origin] = /^(\S+) (\d+:[^\s-]+-[^\s-]+) (\S+)$/.exec(line) ?? [];
-        if (name === undefined || to === undefined || origin === undefined || !isValidPackageChange({ name, to }))
-          throw createUnparsableOutputError(source, 'a package', line);
-        return { name, to, origin };
-      }),
-  );
+/** Says which part of an upgrade dnf or apk is to simulate or install. The default is all of it. */
+export interface UpgradeRequest {
+  /** The packages that keep their version. */
+  readonly ignored?: readonly string[];
+  /** Only these packages are upgraded, with what they need. apk is never asked for that, because it marks no security updates. */
+  readonly chosen?: readonly string[];
+  /** Lets dnf leave out an update that it cannot install, as apk always does. */
+  readonly mayKeepBack?: boolean;
 }
-
-export const dnfUpgradesQuery = buildDnfUpgradesQuery();
-
-/** Lists only the updates that have a security advisory. */
-export const dnfSecurityUpgradesQuery = buildDnfUpgradesQuery('--security');
 
 export interface RpmPackage {
   readonly name: string;
@@ -78,27 +64,20 @@ export function findRunningKernelRpms(installed: readonly Pick<RpmPackage, 'name
   );
 }
 
-export function dnfRefreshArgv(): Argv {
-  return ['dnf', '-q', 'makecache', '--refresh'];
-}
+/** Matches a step such as `( 7/12) Upgrading nginx@edge (1-r0 -> 2-r0)`. Source: `print_change` in apk's commit.c. */
+const apkStepPattern = /^\( *\d+\/\d+\) (?:\[[^\]]*\] )?(Updating pinning|\w+) ([^\s@]+)(?:@\S+)? \((?:(\S+) -> )?(\S+)\)$/;
 
-/**
- * Builds the command that installs exactly these versions and their dependencies.
- *
- * @param excluded These versions are not installed even as dependencies. `--best` makes dnf fail then, instead of installing only a part.
- */
-export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 'to'>[], excluded: typeof changes = []): Argv {
-  const options = excluded.length === 0 ? [] : ['--best', ...excluded.map(({ name, to }) => `--exclude=${name}-${to}`)];
-  return ['dnf', '-y', ...options, 'upgrade', ...changes.map(({ name, to }) => assertNotCliOption(`${name}-${to}`))];
-}
+/** Matches the other lines of a simulation. Most appear only with `verbose` or `cache-predownload` in /etc/apk/config. */
+const apkRemarkPattern =
+  /^( {2}|WARNING: |NOTE: |fetch |The following |Need to download |After this operation|Proceeding |Executing|Skipping: |(\( *\d+\/\d+\) )?Downloading )/;
 
 /**
  * Lists the pending apk updates. Exit code 1 alone is not a failure: once a package script has failed, every later apk call exits with 1
  * and prints an error count.
  */
-export function apkPartialUpgradeSimulationQuery(ignored: readonly string[]): Query<PackageSet> {
+export function apkUpgradeSimulationQuery(request: UpgradeRequest): Query<PackageSet> {
   return rawQuery(
-    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', ...apkUpgradeArgv(ignored).slice(1)),
+    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', ...apkUpgradeArgv(request).slice(1)),
     (result, source, fail) => {
       const lines = nonEmptyLines(result.stdout);
       const isComplete = /^(OK: |\d+ errors?; )/.test(lines.at(-1) ?? '');
@@ -106,20 +85,17 @@ export function apkPartialUpgradeSimulationQuery(ignored: readonly string[]): Qu
       if (!isComplete) throw createUnparsableOutputError(source, 'its last line', result.stdout);
       const changes: PackageChange[] = [];
       const removals: string[] = [];
-      for (const line of lines.slice(0, -1)) {
-        const [, verb = '', name = '', from, to = ''] = /^\(\d+\/\d+\) (\w+) (\S+) \((?:(\S+) -> )?(\S+)\)$/.exec(line) ?? [];
+      for (const line of lines.slice(0, -1).filter((one) => !apkRemarkPattern.test(one))) {
+        const [, verb = '', name = '', from, to = ''] = apkStepPattern.exec(line) ?? [];
         const change = { name, ...(from === undefined ? {} : { from }), to, origin: 'apk' };
         if (verb === 'Purging' && isValidPackageName(name)) removals.push(name);
         else if (/^(Upgrading|Installing|Downgrading)$/.test(verb) && isValidPackageChange(change)) changes.push(change);
-        else if (!/^(Reinstalling|Replacing)$/.test(verb) && !line.startsWith('WARNING: '))
-          throw createUnparsableOutputError(source, 'a package', line);
+        else if (!/^(Reinstalling|Replacing|Updating pinning)$/.test(verb)) throw createUnparsableOutputError(source, 'a package', line);
       }
       return { changes, removals, keptBack: [] };
     },
   );
 }
-
-export const apkUpgradeSimulationQuery: Query<PackageSet> = apkPartialUpgradeSimulationQuery([]);
 
 /** Lists the installed packages, whose lines begin like `busybox-1.37.0-r9 x86_64`. Source: `man apk-list`. */
 export const apkInstalledQuery: Query<readonly InstalledVersion[]> = textQuery(
@@ -142,7 +118,7 @@ export function apkRefreshArgv(): Argv {
 }
 
 /** Upgrades all packages but the ignored ones. Source: `man apk-upgrade`. */
-export function apkUpgradeArgv(ignored: readonly string[] = []): Argv {
+export function apkUpgradeArgv({ ignored = [] }: UpgradeRequest): Argv {
   return ['apk', 'upgrade', ...(ignored.length === 0 ? [] : ['--ignore', ...ignored.map(assertNotCliOption)])];
 }
 

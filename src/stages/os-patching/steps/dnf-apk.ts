@@ -5,7 +5,13 @@
 import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { trackSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
-import { emptyPackageSet, isPackageSubset, revisePackageSet } from '../../../model/packages/package-set.ts';
+import {
+  emptyPackageSet,
+  isEmptyPackageSet,
+  isPackageSubset,
+  revisePackageSet,
+  type PackageChange,
+} from '../../../model/packages/package-set.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -16,6 +22,9 @@ import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { prepareInstallation, reportRejectedInstalls } from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import { readPendingNonAptPackages, type NonAptDistribution } from '../non-apt-systems.ts';
+import { buildUpgradeRequest } from '../non-apt-withholding.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import type { InstalledVersion } from '../../../model/packages/rejected-installs.ts';
 import { defineMachineStep } from './define-step.ts';
 import { admitChangedPackages } from '../../debian/upgrade.ts';
 import { replaceWithheldChanges } from '../../../model/packages/withheld.ts';
@@ -53,6 +62,14 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
   );
 }
 
+/** An update is also no longer pending if somebody has locked its package since the plan was made. */
+function omitUnchangedPackages(changes: readonly PackageChange[], installed: readonly InstalledVersion[]): readonly PackageChange[] {
+  return changes.filter(({ name, from, to }) => {
+    const versions = installed.flatMap((one) => (one.name === name ? one.version : []));
+    return versions.includes(to) || (versions.length > 0 && versions.every((version) => version !== from));
+  });
+}
+
 export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineStepHandler {
   const { tool, jobs, installedQuery } = system;
   const readPending = async ({ node, set = emptyPackageSet }: MachineStep, context: RunContext) => {
@@ -67,14 +84,10 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
         if ((await jobs.state(hostShell, unit)).kind === 'working') return;
         const pending = await readPending(step, context);
-        // If the plan selects only some packages, others are expected to remain pending.
-        if (set.chosen === undefined && !isPackageSubset(pending, set)) await admitChangedPackages({ node, set }, pending, context);
-        const changes = replaceWithheldChanges(set.changes, pending);
+        if (!isPackageSubset(pending, set)) await admitChangedPackages({ node, set }, pending, context);
         // The plan does not know the fixes among updates that have appeared since.
         await trackSecurityFixes(context.runtime.ports.store, node, listSecurityFixes(pending.changes));
-        // If dnf is given no packages, it upgrades everything.
-        if (changes.length === 0 && set.changes.length > 0) return;
-        await jobs.start(hostShell, unit, system.upgradeArgv({ ...set, changes, withheld: pending.withheld ?? [] }));
+        if (!isEmptyPackageSet(pending)) await jobs.start(hostShell, unit, system.upgradeArgv(buildUpgradeRequest(pending)));
       },
       probe: async (step, baseline, context) => {
         const { node, set = emptyPackageSet } = step;
@@ -84,8 +97,10 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         if (job.kind === 'failed') await saveProgramLog(buildMachineLogFileName('upgrade', node), job.log, context);
         const now = await readPending(step, context);
         const wanted = replaceWithheldChanges(set.changes, now);
-        const pending = new Set(now.changes.map(({ name, to }) => `${name}=${to}`));
-        const remaining = wanted.filter(({ name, to }) => pending.has(`${name}=${to}`)).map(({ name }) => name);
+        // A newer version may have appeared, so a package is also missing if it still has its old one.
+        const remaining = wanted
+          .filter(({ name, from, to }) => now.changes.some((other) => other.name === name && (other.to === to || other.from === from)))
+          .map(({ name }) => name);
         if (job.kind !== 'absent') await jobs.drop(hostShell, unit, job.kind);
         if (remaining.length === 0) {
           if (job.kind === 'failed')
@@ -96,8 +111,10 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
               advice: `see ${formatRunFileLocation(context.state(), buildMachineLogFileName('upgrade', node))}`,
             });
           await reportRejectedInstalls({ ...step, set }, { pins: now.pins, installedQuery }, baseline, context);
-          const isAsPlanned = set.changes.every((change) => wanted.includes(change));
-          return buildUpgradeSuccess(set, isAsPlanned ? set : revisePackageSet(set, { ...now, changes: wanted, removals: set.removals }));
+          const changes = omitUnchangedPackages(wanted, await runQuery(hostShell, installedQuery));
+          const isAsPlanned = set.changes.every((change) => changes.includes(change));
+          const { chosen: _, ...withholding } = now;
+          return buildUpgradeSuccess(set, isAsPlanned ? set : revisePackageSet(set, { ...withholding, changes, removals: set.removals }));
         }
         const isUntouched = remaining.length === wanted.length;
         if (job.kind === 'absent')
@@ -108,10 +125,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,
           evidence: job.kind === 'failed' ? job.cause : 'no error was reported',
-          advice:
-            now.withheld === undefined
-              ? `on the machine: ${tool} upgrade`
-              : `${tool} cannot install an update that needs a rejected version; reject such updates too, or lift the rejection: proxroll reject`,
+          advice: `on the machine: ${tool} upgrade${now.withheld === undefined ? '' : ', without the versions that proxroll reject lists'}`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(

@@ -32,7 +32,7 @@ async function readPartialNonAptUpgrade(
   const set = withAddedPackages(planned, machine, context.state());
   const shell = getHostShell(context, machine);
   if ((await system.jobs.state(shell, upgradeUnitName(context.state().run))).kind === 'working') return undefined;
-  const pending = unwrapQueryResultOrThrow((await system.readPackages(shell)).pending).changes;
+  const pending = unwrapQueryResultOrThrow(await system.simulateUpgrade(shell, { mayKeepBack: true })).changes;
   const changes = set.changes.filter(({ name, from }) => !pending.some((other) => other.name === name && other.from === from));
   return changes.length === 0 ? { effect: 'none' } : { effect: 'partial', installed: { ...set, changes } };
 }
