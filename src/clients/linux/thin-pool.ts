@@ -1,30 +1,116 @@
-/** Reads the usage of an LVM thin pool. Proxmox VE broadcasts only its data usage. Source: `man lvs`, recorded with LVM 2.03.16. */
+/**
+ * Reads LVM thin pools and their volumes. Proxmox VE broadcasts only a pool's data usage. Source: `man lvs` and `man lvmconfig`, recorded
+ * with LVM 2.03.16 and 2.03.31.
+ */
 import { z } from 'zod';
-import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
-import { jsonQuery } from '../core/lenient-json.ts';
-import type { Query } from '../core/query.ts';
-import type { ThinPoolUsage } from '../../model/cluster/thin-pool.ts';
+import { assertNotCliOption, CommandFailedError, commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../core/command.ts';
+import { parseJsonOutput } from '../core/lenient-json.ts';
+import { matchOutputOrThrow, rawQuery, textQuery, type Query } from '../core/query.ts';
+import { getThinSnapshotVolume, type ThinPoolUsage } from '../../model/cluster/thin-pool.ts';
+import type { CommandResult, ShellCommand } from '../../ports/shell.ts';
 
-/** The percentages of an inactive pool are empty, which makes the query fail. */
+const logSchema = z.object({ log: z.array(z.object({ log_type: z.string(), log_message: z.string() })) });
+
+/** LVM 2.03.31 reports its errors in the JSON, and prints nothing to stderr. */
+function withLoggedErrors(result: CommandResult): CommandResult {
+  let report: unknown;
+  try {
+    report = JSON.parse(result.stdout);
+  } catch {
+    return result;
+  }
+  const errors = (logSchema.safeParse(report).data?.log ?? []).filter(({ log_type }) => log_type === 'error');
+  return errors.length === 0 ? result : { ...result, stderr: errors.map(({ log_message }) => log_message).join('\n') };
+}
+
+const byteOptions = ['--units', 'b', '--nosuffix'];
+
+/** @param convert - Gets the rows of the report, and a function that creates the error for a state in which LVM has no answer. */
+function lvsQuery<Shape extends z.ZodRawShape, T>(
+  name: string,
+  options: readonly string[],
+  columns: z.ZodObject<Shape>,
+  convert: (rows: readonly z.infer<z.ZodObject<Shape>>[], fail: (why: string) => Error) => T,
+): Query<T> {
+  const selection = ['--options', Object.keys(columns.shape).join(','), '--', name];
+  const command = readOnlyCommand(commandTimeoutsMs.guestTool, 'lvs', '--reportformat', 'json', ...options, ...selection);
+  const schema = z.object({ report: z.tuple([z.object({ lv: z.array(columns) })]) });
+  const query = rawQuery(command, (result, source) => {
+    if (result.exitCode !== 0) throw new CommandFailedError(source.host, command.argv, withLoggedErrors(result));
+    const fail = (why: string): Error => new CommandFailedError(source.host, command.argv, { ...result, stderr: why });
+    return convert(parseJsonOutput(schema, result.stdout, source).report[0].lv, fail);
+  });
+  return { ...query, keepsLongLines: true };
+}
+
 const numberSchema = z
   .string()
   .regex(/^\d{1,20}(\.\d{1,6})?$/)
   .transform(Number);
-const poolSchema = z.object({
+/** The percentages of a pool that is inactive or has failed are empty. */
+const percentSchema = z.union([numberSchema, z.literal('')]);
+const usageColumns = z.object({
   lv_size: numberSchema,
-  data_percent: numberSchema,
-  metadata_percent: numberSchema,
+  data_percent: percentSchema,
+  metadata_percent: percentSchema,
   lv_health_status: z.string().max(100),
 });
-const reportSchema = z.object({ report: z.tuple([z.object({ lv: z.tuple([poolSchema]) })]) });
-
-const reportOptions = ['--reportformat', 'json', '--units', 'b', '--nosuffix', '--options', Object.keys(poolSchema.shape).join(',')];
 
 /** @param name The pool as `VOLUME_GROUP/NAME`. */
 export function thinPoolUsageQuery(name: string): Query<ThinPoolUsage> {
-  return jsonQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'lvs', ...reportOptions, '--', name), reportSchema, ({ report }) => {
-    const [pool] = report[0].lv;
-    const freeBytes = Math.max(0, Math.floor((pool.lv_size * (100 - pool.data_percent)) / 100));
-    return { name, freeBytes, metadataPercent: pool.metadata_percent, health: pool.lv_health_status };
+  return lvsQuery(name, byteOptions, usageColumns, ([pool], fail) => {
+    if (pool === undefined) throw fail(`LVM does not list ${name}`);
+    const { lv_size: sizeBytes, data_percent: dataPercent, metadata_percent: metadataPercent, lv_health_status: health } = pool;
+    if (dataPercent !== '' && metadataPercent !== '')
+      return { name, freeBytes: Math.max(0, Math.floor((sizeBytes * (100 - dataPercent)) / 100)), metadataPercent, health };
+    if (health === '') throw fail(`thin pool ${name} is not active`);
+    return { name, freeBytes: 0, metadataPercent: 0, health };
   });
+}
+
+const profileSchema = z.string().regex(/^([\w+.][\w+.-]{0,126})?$/);
+const layoutColumns = z.object({
+  lv_size: numberSchema,
+  lv_metadata_size: numberSchema,
+  lv_profile: profileSchema,
+  vg_profile: profileSchema,
+});
+
+export interface ThinPoolLayout {
+  readonly sizeBytes: number;
+  readonly metadataBytes: number;
+  /** The profile that overrides lvm.conf for this pool. */
+  readonly profile: string | undefined;
+}
+
+export function thinPoolLayoutQuery(name: string): Query<ThinPoolLayout> {
+  return lvsQuery(name, byteOptions, layoutColumns, ([pool], fail) => {
+    if (pool === undefined) throw fail(`LVM does not list ${name}`);
+    return { sizeBytes: pool.lv_size, metadataBytes: pool.lv_metadata_size, profile: pool.lv_profile || pool.vg_profile || undefined };
+  });
+}
+
+/** Reads `thin_pool_autoextend_threshold`, in percent. It is 100 unless the administrator has set it. */
+export function thinPoolThresholdQuery(profile: string | undefined): Query<number> {
+  const options = profile === undefined ? [] : ['--mergedconfig', '--metadataprofile', assertNotCliOption(profile)];
+  const setting = 'activation/thin_pool_autoextend_threshold';
+  return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'lvmconfig', '--typeconfig', 'full', ...options, setting), (text, source) =>
+    Math.min(100, Number(matchOutputOrThrow(text, /^thin_pool_autoextend_threshold=(\d{1,9})$/m, 'the threshold', source)[0])),
+  );
+}
+
+/** Lists the names of all volumes in a volume group, including its snapshots. */
+export function logicalVolumesQuery(group: string): Query<readonly string[]> {
+  return lvsQuery(group, [], z.object({ lv_name: z.string().max(200) }), (rows) => rows.map(({ lv_name }) => lv_name));
+}
+
+/**
+ * Builds the second half of a rollback on LVM-thin, which creates the disk from its snapshot. Source: `volume_snapshot_rollback` in
+ * PVE::Storage::LvmThinPlugin.
+ *
+ * @param disk The disk as `VOLUME_GROUP/NAME`.
+ */
+export function recreateThinVolumeCommand(disk: string, snapshot: string): ShellCommand {
+  const { name, snapshotPath } = getThinSnapshotVolume(assertNotCliOption(disk), snapshot);
+  return mutatingCommand(commandTimeoutsMs.guestTool, 'lvcreate', '-kn', '-n', assertNotCliOption(name), '-s', snapshotPath);
 }
