@@ -21,6 +21,9 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/os-patching/command-only.ts',
     'src/stages/os-patching/rollback/rollback-steps.ts',
     'src/stages/os-patching/rollback/snapshot-repair.ts',
+    'src/stages/os-patching/rollback/storage-readiness.ts',
+    'src/stages/os-patching/rollback/missing-disks.ts',
+    'src/stages/os-patching/rollback/earlier-rollbacks.ts',
     'src/stages/os-patching/backup/backup-step.ts',
     'src/stages/os-patching/backup/backup-locks.ts',
     'src/stages/os-patching/backup/earlier-backups.ts',
@@ -61,6 +64,11 @@ export const disruptionGroup: AreaGroup = {
       'patched-node-gets-worse-while-containers-return',
     ],
     'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/rollback/snapshot-repair.test.ts'],
-    'stages/os-patching/rollback/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],
+    'stages/os-patching/rollback/snapshot-repair': [
+      'test/stages/os-patching/rollback/rollback-steps.test.ts',
+      'test/stages/os-patching/rollback/storage-readiness.test.ts',
+    ],
+    'stages/os-patching/rollback/missing-disks': ['test/stages/os-patching/rollback/storage-readiness.test.ts'],
+    'stages/os-patching/rollback/earlier-rollbacks': ['test/stages/os-patching/rollback/storage-readiness.test.ts'],
   },
 };

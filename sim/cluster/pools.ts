@@ -55,7 +55,10 @@ export function changeVolume({ storages }: PoolWorld, { volume, storage, node, t
 
 /** Restores the guest's operating system if this volume holds it. The lab's real one is restored only once, when the rollback ends. */
 export function restoreSystem({ guest, disk }: PoolVolume, snapshot: string): void {
-  if (guest.disks[0] === disk && (guest.lock !== 'rollback' || guest.keepSystem === undefined)) guest.saved.get(snapshot)?.();
+  if (guest.disks[0] !== disk || (guest.lock === 'rollback' && guest.keepSystem !== undefined)) return;
+  guest.saved.get(snapshot)?.();
+  guest.rolledBackTo = snapshot;
+  guest.isFreshlyRolledBack = true;
 }
 
 function createVolume({ volume, bytes }: SimGuestDisk, thickDataBytes: number | undefined): SimVolume {

@@ -112,6 +112,7 @@ const skippedMachineSchema = z.strictObject({
   isExpected: z.literal(true).exactOptional(),
   lacksApproval: z.literal(true).exactOptional(),
   isOnHold: z.literal(true).exactOptional(),
+  faultyPool: z.string().exactOptional(),
   followsOfflineNode: z.literal(true).exactOptional(),
   hasApprovedWork: z.literal(true).exactOptional(),
   isReserved: z.literal(true).exactOptional(),

@@ -1,5 +1,6 @@
 /** Defines the runtime that the engine works with, and the interfaces that each stage implements. */
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
+import type { PoolFault } from '../gates/pool-fault.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Ports } from '../ports/ports.ts';
 import type { ProbeResult, Regression } from '../gates/recovery.ts';
@@ -195,10 +196,14 @@ export interface MachinePatchStage {
   readRestartNeed?(step: MachineStep, context: RunContext): Promise<RestartNeed>;
   /** Returns true if the step's machine has been restarted since its turn began, for example by its node's reboot. */
   hasRestartedDuringTurn?(step: MachineStep, context: RunContext): Promise<boolean>;
+  /** Returns true if the machine's turn has to wait for one of those in progress to end, because they compete for space. */
+  mustWaitForOthers?(machinePlan: MachinePlan, running: readonly MachinePlan[], context: RunContext): Promise<boolean>;
+  /** Returns a fault of the machine's host, such as a full pool, that would explain why this step has failed. */
+  findHostFault?(step: MachineStep, context: RunContext): Promise<PoolFault | undefined>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(
     step: MachineStep,
-    failure: Pick<PauseError, 'code' | 'reason'>,
+    failure: MachineFailure,
     context: RunContext,
   ): Promise<MachineUndoPlan | undefined> | MachineUndoPlan | undefined;
   /** Draws the conclusions from a failed turn that has ended at this step, after any undo. `code` is set if the step has failed. */
@@ -240,6 +245,10 @@ export interface MachinePackageListRefresh extends PackageListRefresh {
   readonly step: MachineStep;
 }
 
+export interface MachineFailure extends Pick<PauseError, 'code' | 'reason'> {
+  readonly isHostFault?: boolean;
+}
+
 export interface MachineUndoPlan {
   readonly steps: readonly MachineStep[];
   /** The message to report after the undo, including what the user can do next. */
@@ -250,6 +259,7 @@ export interface FailureConclusion {
   readonly notes: readonly string[];
   readonly unrelatedDamage?: readonly string[];
   readonly isUpdateBlamed?: boolean;
+  readonly faultyPool?: string;
   readonly lackedSnapshotSpace?: true;
 }
 

@@ -40,12 +40,16 @@ function findPlugin({ storage }: GuestVolume, node: string, storages: readonly S
 /**
  * vzdump falls back to `suspend` by itself if a volume has no snapshots. A Btrfs subvolume has them, but vzdump cannot mount one, and fails.
  * Source: `__mountpoint_mount` in PVE::LXC.
+ *
+ * @param isSnapshotRefused - True if a container's storage has snapshots but would refuse one now, which also fails vzdump.
  */
 export function chooseBackupMode(
   { kind, node }: Pick<GuestFacts, 'kind' | 'node'>,
   config: GuestConfig,
   storages: readonly StorageFacts[],
+  isSnapshotRefused = false,
 ): BackupMode {
+  if (kind === 'lxc' && isSnapshotRefused) return 'suspend';
   const isBtrfsSubvolume = (volume: GuestVolume) => volume.volume.endsWith('.subvol') && findPlugin(volume, node, storages) === 'btrfs';
   return listDataVolumes(config).some((volume) => isInBackup(kind, volume) && isBtrfsSubvolume(volume)) ? 'suspend' : 'snapshot';
 }
@@ -59,12 +63,13 @@ export function predictBackup(
   config: GuestConfig,
   storage: string,
   storages: readonly StorageFacts[],
+  isSnapshotRefused = false,
 ): PlannedBackup {
   const included = listDataVolumes(config).filter((volume) => isInBackup(kind, volume));
   const leftOut = listVolumesLeftOut(kind, config);
   const hasSnapshots = (volume: GuestVolume) => [...pluginsWithSnapshots, 'btrfs', 'drbd'].includes(findPlugin(volume, node, storages));
   if (kind === 'qemu') return { storage, leftOut };
-  if (!included.every(hasSnapshots) || chooseBackupMode({ kind, node }, config, storages) === 'suspend')
+  if (!included.every(hasSnapshots) || chooseBackupMode({ kind, node }, config, storages, isSnapshotRefused) === 'suspend')
     return { storage, leftOut, freeze: 'copy' };
   return included.length > 1 ? { storage, leftOut, freeze: 'moment' } : { storage, leftOut };
 }

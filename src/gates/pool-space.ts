@@ -14,7 +14,7 @@ export interface PoolFacts {
   readonly storage: string;
   /** The space that a snapshot takes at once. It is set only for a preallocated storage, where nothing else needs room. */
   readonly snapshotBytes?: number;
-  /** The space that a snapshot of thick zvols takes at once. Other volumes of the pool still need the reserve beside it. */
+  /** The space that a snapshot of thick zvols takes at once. Beside it, the pool needs the reserve, and room for a rollback of what the upgrade writes. */
   readonly usedReservationBytes?: number;
   readonly usage: QueryResult<{ readonly freeBytes: number; readonly thinPool?: ThinPoolUsage }>;
 }
@@ -26,8 +26,13 @@ export type PoolVerdict =
 /** A disk of these storage types has all its space from the start, so writing to it takes nothing from other guests. */
 const preallocatedTypes: readonly string[] = ['lvm', 'iscsi', 'iscsidirect'];
 
-/** An archive is stored and then unpacked to about three times its size. A snapshot keeps the replaced files too. */
-const writtenBytesPerDownloadedByte = 4;
+/** An archive is unpacked to about three times its size. A snapshot keeps the replaced files, so they free nothing. */
+const unpackedBytesPerArchiveByte = 3;
+
+/** @param archives - The size of an upgrade's packages, and of those that are still to be downloaded. */
+export function estimateUpgradeWriteBytes(archives: { readonly missingBytes: number; readonly totalBytes: number }): number {
+  return archives.missingBytes + unpackedBytesPerArchiveByte * archives.totalBytes;
+}
 
 export function allocatesOnWrite({ plugin }: Pick<StorageFacts, 'plugin'>): boolean {
   return !preallocatedTypes.includes(plugin);
@@ -62,17 +67,17 @@ export function mayReservationsExceedPool(
   return capacity.freeBytes < sizeBytes * maxReservedBytesPerByte + reserveBytes;
 }
 
-/** A pool that is known to be short is reported before one that could not be read. */
-export function assessPoolSpace(pools: readonly PoolFacts[], reserveBytes: number, downloadBytes: number): PoolVerdict {
-  const verdicts = pools.map((pool) => assessPool(pool, reserveBytes, reserveBytes + writtenBytesPerDownloadedByte * downloadBytes));
+/**
+ * A pool that is known to be short is reported before one that could not be read.
+ *
+ * @param writeBytes - What is still going to be written to each pool.
+ */
+export function assessPoolSpace(pools: readonly PoolFacts[], reserveBytes: number, writeBytes: number): PoolVerdict {
+  const verdicts = pools.map((pool) => assessPool(pool, reserveBytes + writeBytes));
   return verdicts.find(({ kind }) => kind === 'short') ?? verdicts.find(({ kind }) => kind === 'unknown') ?? { kind: 'enough' };
 }
 
-function assessPool(
-  { node, storage, usage, snapshotBytes, usedReservationBytes = 0 }: PoolFacts,
-  reserveBytes: number,
-  neededBytes: number,
-): PoolVerdict {
+function assessPool({ node, storage, usage, snapshotBytes, usedReservationBytes = 0 }: PoolFacts, neededBytes: number): PoolVerdict {
   const subject = `storage ${storage} on ${node}`;
   if (!usage.known)
     return {
@@ -95,10 +100,10 @@ function assessPool(
       why: `${subject} has ${formatBytes(freeBytes)} free, and patching this guest needs ${formatBytes(neededBytes)}`,
       remedy: 'delete old snapshots or unused disks on that storage, or enlarge it; limits.pool_free_mib sets the reserve',
     };
-  if (freeBytes < usedReservationBytes + reserveBytes)
+  if (freeBytes < usedReservationBytes + neededBytes)
     return {
       kind: 'short',
-      why: `${subject} has ${formatBytes(freeBytes)} free, and a snapshot of this guest's thick zvols needs ${formatBytes(usedReservationBytes + reserveBytes)}`,
+      why: `${subject} has ${formatBytes(freeBytes)} free, and a snapshot of this guest's thick zvols needs ${formatBytes(usedReservationBytes + neededBytes)}`,
       remedy: 'free space on that storage, or name a storage in the setting backup for this guest',
     };
   const problem = thinPool === undefined ? undefined : findThinPoolProblem(thinPool, { node, storage });

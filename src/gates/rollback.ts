@@ -48,6 +48,8 @@ export interface GuestFailure {
   readonly hasUpgradeStarted: boolean;
   /** True if the guest had already passed its post-upgrade verification when the failure occurred. */
   readonly isVerified: boolean;
+  /** True if a storage under the guest was full or unhealthy. */
+  readonly isHostFault?: boolean;
 }
 
 /**
@@ -56,8 +58,8 @@ export interface GuestFailure {
 const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 
 /** Returns true if the upgrade caused the failure, so that restoring the old packages would fix it. */
-export function isGuestFailureCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
-  return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
+export function isGuestFailureCausedByUpgrade({ code, hasUpgradeStarted, isVerified, isHostFault }: GuestFailure): boolean {
+  return hasUpgradeStarted && !isVerified && isHostFault !== true && damageCodes.includes(code);
 }
 
 /** Returns true if a rollback has repaired nothing. If it has repaired a part of the damage, the update has caused that part. */

@@ -27,6 +27,7 @@ import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
+import { findFullPool } from '../stages/os-patching/pools/host-fault.ts';
 import { chooseProtection } from '../stages/os-patching/protection.ts';
 import { summarizePendingUpdates, type MachineInspection, type PatchableMachineInspection } from '../stages/os-patching/inspection.ts';
 import {
@@ -239,7 +240,7 @@ async function readRejectedVersions(
   return knownValue(versions.length === 0 ? undefined : versions);
 }
 
-/** Like the plan, it gives a reason only for a machine that has something to do. */
+/** Like the plan, it gives a reason only for a machine that has something to do, or whose pool is full. */
 async function findPlanningObstacle(
   machine: MachineToPatch,
   inspection: PatchableMachineInspection,
@@ -249,7 +250,8 @@ async function findPlanningObstacle(
   const { config } = runtime;
   const { packages, restartDue } = summarizePendingUpdates(inspection) ?? {};
   const changesSoftware = packages !== 0 || machine.settings.update !== undefined;
-  if (!changesSoftware && restartDue !== true) return undefined;
+  const fullPool = findFullPool(machine.guest, config, cluster);
+  if (fullPool !== undefined || (!changesSoftware && restartDue !== true)) return fullPool;
   const id = getMachineId(machine);
   const addresses = excludeOtherMachinesAddresses(inspection.identity.addresses, id, config);
   const identity = { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) };
@@ -257,7 +259,7 @@ async function findPlanningObstacle(
   const consumers = { machine: identity, guests, canStopGuests: findMachineConfig(config, id) !== undefined };
   const obstacle = findDependencyObstacle(consumers, cluster, config);
   if (obstacle !== undefined || !changesSoftware) return obstacle;
-  const protection = await chooseProtection(machine, identity, inspection.fuseMounts, cluster, runtime);
+  const protection = await chooseProtection(machine, identity, inspection, cluster, runtime);
   return 'why' in protection ? protection : undefined;
 }
 

@@ -125,10 +125,12 @@ function isLasting({ source }: Alert): boolean {
 export function listMachineAlerts(problems: readonly MachineProblem[]): readonly Alert[] {
   return problems
     .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
-    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched }): Alert => ({
+    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool }): Alert => ({
       source: 'machine',
       ...omitUndefined({ run, isUnwatched }),
-      ...(followsFailedUpgrade(machine, kind, problems) ? { isConsequence: true } : {}),
+      ...(followsFailedUpgrade(machine, kind, problems) || (kind === 'unpatched' && isKnownPoolFault(faultyPool, run, problems))
+        ? { isConsequence: true }
+        : {}),
       subject: machine,
       key: `${vmid ?? machine}/${kind}`,
       label: problemLabels[kind],
@@ -147,4 +149,9 @@ function followsFailedUpgrade(machine: string, kind: ProblemKind, problems: read
   const [failure, damage] = ['failure', 'damage'].map((wanted) => problems.find((one) => one.machine === machine && one.kind === wanted));
   if (failure === undefined || damage === undefined || failure.run !== damage.run) return false;
   return kind === 'unpatched' || (kind === 'damage' && damage.isOnlyHalfInstalled === true);
+}
+
+/** A full pool is reported once, although each later run skips all guests on it. */
+function isKnownPoolFault(pool: string | undefined, run: string | undefined, problems: readonly MachineProblem[]): boolean {
+  return pool !== undefined && problems.some((other) => other.faultyPool === pool && other.run !== run);
 }

@@ -44,6 +44,9 @@ const calls: Readonly<Record<string, Arguments>> = {
     'zfsSnapshotsQuery zfsUsedReservationQuery autofsMapQuery mountUnitQuery kernelRouteQuery thinPoolUsageQuery hookCompletionQuery proxpatchConfigQuery resolvedPathQuery',
     () => ['/one'],
   ),
+  ...same('zfsAvailableQuery zfsHoldsQuery zfsPoolHealthQuery thinPoolLayoutQuery thinPoolThresholdQuery logicalVolumesQuery', () => [
+    'one',
+  ]),
   ...same(
     'getArgsFromDefaultsFile formatDpkgAudit summarizeDpkgAudit wasDpkgBusyDuringAudit listPackagesInDpkgAudit findFailureCauseInLog nonEmptyLines classifyGuestCommandFailure isFailureLineWithoutCause isInformativeLogLine tryParseJson',
     (text) => [text],
@@ -101,7 +104,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   updateJobStateQuery: () => ['one'],
   ...same('certificateFileQuery privateKeyQuery pendingPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
   ...same('isGuestAgentEnabled buildEnabledGuestAgentOption', (text) => [text]),
-  upgradeDownloadSizeQuery: () => [{}],
+  ...same('upgradeDownloadSizeQuery upgradeArchiveSizesQuery', () => [{}]),
   pinnedUpgradeSimulationQuery: () => ['dist-upgrade', []],
   ...same('findBrokenRepositories stripCredentials', (text) => [text]),
   parseOfferedVersion: (text) => [`vim | 1 | ${text}`],

@@ -63,7 +63,13 @@ import { proxpatchConfigQuery } from '../../src/stages/pve/clients/proxpatch.ts'
 import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
 import type { Argv, ShellCommand } from '../../src/ports/shell.ts';
 import { autofsMapQuery, mountUnitQuery } from '../../src/stages/pve/clients/mounts.ts';
-import { thinPoolUsageQuery } from '../../src/clients/linux/thin-pool.ts';
+import {
+  logicalVolumesQuery,
+  recreateThinVolumeCommand,
+  thinPoolLayoutQuery,
+  thinPoolThresholdQuery,
+  thinPoolUsageQuery,
+} from '../../src/clients/linux/thin-pool.ts';
 import { kernelRouteQuery } from '../../src/stages/pve/clients/routes.ts';
 import { everyClient } from './every-client.ts';
 import { offeredVersionsQuery } from '../../src/clients/apt/offered-versions.ts';
@@ -72,7 +78,13 @@ import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machi
 import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts';
 import { brokenRepositoryVersionsQuery, packageRepositoriesQuery } from '../../src/clients/apt/broken-repositories.ts';
 import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
-import { zfsSnapshotsQuery, zfsUsedReservationQuery } from '../../src/stages/os-patching/clients/zfs.ts';
+import {
+  zfsAvailableQuery,
+  zfsHoldsQuery,
+  zfsPoolHealthQuery,
+  zfsSnapshotsQuery,
+  zfsUsedReservationQuery,
+} from '../../src/stages/os-patching/clients/zfs.ts';
 import { deviceRolesQuery } from '../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { earlierKernelErrorsQuery, earlierKernelWarningsQuery } from '../../src/stages/pve/clients/boot/kernel-log.ts';
 
@@ -92,6 +104,7 @@ const at: HostShell = {
 
 /** Lists each function that builds a command from strings, with one call for each argument under test. */
 const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
+  upgradeArchiveSizesQuery: [(word) => aptSimulation.upgradeArchiveSizesQuery({ chosen: [word] })],
   upgradeDownloadSizeQuery: [(word) => aptSimulation.upgradeDownloadSizeQuery({ chosen: [word] })],
   pinnedUpgradeSimulationQuery: [
     (word) => aptSimulation.pinnedUpgradeSimulationQuery('upgrade', [{ package: word, version: '1', cause: 'rejected', reason: '' }]),
@@ -107,7 +120,14 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   kernelRouteQuery: [kernelRouteQuery],
   zfsSnapshotsQuery: [zfsSnapshotsQuery],
   zfsUsedReservationQuery: [zfsUsedReservationQuery],
+  zfsAvailableQuery: [zfsAvailableQuery],
+  zfsHoldsQuery: [zfsHoldsQuery],
+  zfsPoolHealthQuery: [zfsPoolHealthQuery],
   thinPoolUsageQuery: [thinPoolUsageQuery],
+  thinPoolLayoutQuery: [thinPoolLayoutQuery],
+  thinPoolThresholdQuery: [thinPoolThresholdQuery],
+  logicalVolumesQuery: [logicalVolumesQuery],
+  recreateThinVolumeCommand: [(word) => recreateThinVolumeCommand(word, 'x'), (word) => recreateThinVolumeCommand(`pve/${word}`, 'x')],
   partialUpgradeSimulationQuery: [(word) => aptSimulation.partialUpgradeSimulationQuery([word])],
   removalSimulationQuery: [(word) => aptSimulation.removalSimulationQuery(['bash', word])],
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],

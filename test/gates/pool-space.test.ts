@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   allocatesOnWrite,
   assessPoolSpace,
+  estimateUpgradeWriteBytes,
   getSnapshotAllocationBytes,
   type PoolFacts,
   type PoolVerdict,
@@ -28,7 +29,7 @@ const short: PoolVerdict = {
 
 const cases: readonly (readonly [title: string, pools: readonly PoolFacts[], expected: PoolVerdict])[] = [
   ['no pool', [], enough],
-  ['room for the reserve and four times the download', [plain(2 * gib)], enough],
+  ['room for the reserve and the writes', [plain(2 * gib)], enough],
   ['too little room on one of two pools', [plain(9 * gib), plain(90 * mib)], short],
   ['a full pool after an unread one', [unread, plain(90 * mib)], short],
   [
@@ -60,10 +61,14 @@ const cases: readonly (readonly [title: string, pools: readonly PoolFacts[], exp
     },
   ],
 ];
-for (const [title, pools, expected] of cases)
-  test(`judges ${title}`, () => assert.deepEqual(assessPoolSpace(pools, gib, 256 * mib), expected));
+for (const [title, pools, expected] of cases) test(`judges ${title}`, () => assert.deepEqual(assessPoolSpace(pools, gib, gib), expected));
 
-test('refuses a pool that is one byte short', () => assert.equal(assessPoolSpace([plain(2 * gib - 1)], gib, 256 * mib).kind, 'short'));
+test('refuses a pool that is one byte short', () => assert.equal(assessPoolSpace([plain(2 * gib - 1)], gib, gib).kind, 'short'));
+
+test('counts a download once, and its unpacking three times even if it is cached', () => {
+  assert.equal(estimateUpgradeWriteBytes({ missingBytes: 100, totalBytes: 100 }), 400);
+  assert.equal(estimateUpgradeWriteBytes({ missingBytes: 0, totalBytes: 100 }), 300);
+});
 
 test('ignores the storages whose disks are preallocated', () => {
   const plugins = ['lvm', 'iscsi', 'iscsidirect', 'lvmthin', 'zfspool', 'dir', 'rbd', 'nfs'];
@@ -99,9 +104,9 @@ test('a preallocated storage needs room for the snapshot, and for nothing else',
   });
 });
 
-test('a snapshot of thick zvols needs their used reservation beside the reserve', () => {
+test('a snapshot of thick zvols needs their used reservation beside the reserve and the writes', () => {
   const assess = (freeBytes: number) =>
-    assessPoolSpace([{ node: 'pve1', storage: 'tank', usedReservationBytes: 700, usage: { known: true, value: { freeBytes } } }], 100, 0);
+    assessPoolSpace([{ node: 'pve1', storage: 'tank', usedReservationBytes: 700, usage: { known: true, value: { freeBytes } } }], 60, 40);
   assert.deepEqual(assess(800), { kind: 'enough' });
   assert.deepEqual(assess(799), {
     kind: 'short',

@@ -205,7 +205,9 @@ function printUris(process: SimProcess): number {
   const missing = listRequestedPackages(process).filter((pending) => !apt.fetched.has(getArchiveFileName(pending)));
   printSummary(process);
   const sum = missing.reduce((all, { bytes }) => all + bytes, 0);
-  if (listRequestedPackages(process).length > 0) process.out(`Need to get ${formatAptSize(sum)}B of archives.`);
+  const total = listRequestedPackages(process).reduce((all, { bytes }) => all + bytes, 0);
+  const sizes = [...new Set([sum, total])].map((bytes) => `${formatAptSize(bytes)}B`);
+  if (listRequestedPackages(process).length > 0) process.out(`Need to get ${sizes.join('/')} of archives.`);
   for (const { name, to, bytes } of missing) {
     const file = `${name}_${to.replaceAll(':', '%3a')}_amd64.deb`;
     process.out(`'http://download.proxmox.com/debian/pve/pool/${file}' ${file} ${bytes} SHA256:${'0'.repeat(64)}`);

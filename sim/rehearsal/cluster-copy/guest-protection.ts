@@ -7,7 +7,7 @@ import { findPlannedBackup, findReasonForNoSnapshot } from '../../../src/model/p
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import { isProxrollSnapshot } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
 import { findOwningRun } from '../../../src/stages/os-patching/clients/vzdump.ts';
-import { MiB, type GuestSpec, type WorldSpec } from '../../world/spec.ts';
+import { MiB, type GuestSpec, type NodeSpec, type WorldSpec } from '../../world/spec.ts';
 import type { DiscoveryWithPlan } from '../compare-plans.ts';
 
 export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, record }: DiscoveryWithPlan): WorldSpec {
@@ -30,12 +30,25 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
   const nodes = Object.entries(world.nodes).map(([name, spec]) => {
     const own = (plan.machines ?? []).filter(({ steps }) => world.guests?.[steps[0]?.guest?.vmid ?? 0]?.on === name);
     const [paths] = own.flatMap((turn) => findPlannedBackup(turn)?.excludedPaths ?? []);
-    return [
-      name,
-      paths === undefined ? spec : { ...spec, files: { ...spec.files, '/etc/vzdump.conf': `exclude-path: ${paths}\n` } },
-    ] as const;
+    const pools = valueOrDefault(cluster.guests, []).flatMap((guest) =>
+      guest.node === name ? (record.systems[formatGuestTitle(guest)]?.thinPools ?? []) : [],
+    );
+    const files = paths === undefined ? {} : { files: { ...spec.files, '/etc/vzdump.conf': `exclude-path: ${paths}\n` } };
+    return [name, { ...spec, ...files, ...copyThinPools(spec, pools) }] as const;
   });
   return { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests) };
+}
+
+/** Each pool gets its threshold as a profile, which has the same effect as lvm.conf. */
+function copyThinPools({ thinMetadataPercent }: NodeSpec, pools: NonNullable<InspectedSystem['thinPools']>): Partial<NodeSpec> {
+  const byStorage = (getValue: (pool: (typeof pools)[number]) => number): Record<string, number> =>
+    Object.fromEntries(pools.map((pool) => [pool.storage, getValue(pool)]));
+  if (pools.length === 0) return {};
+  return {
+    thinMetadataPercent: { ...thinMetadataPercent, ...byStorage(({ metadataPercent }) => metadataPercent) },
+    thinMetadataMib: byStorage(({ limits }) => Math.ceil(limits.metadataBytes / MiB)),
+    thinProfileThreshold: byStorage(({ limits }) => limits.thresholdPercent),
+  };
 }
 
 /** A backup server stores only what has changed, and the size of a first backup is unknown. Both are assumed to fit. */

@@ -107,6 +107,7 @@ export const warnings = list(
     precondition: [optional(text), 'What to do before starting the guest.'],
     isRestartDue: [flag, 'True if the warning is about an update that waits for a restart.'],
     isDoubt: [flag, 'True if the verification found the machine neither healthy nor broken.'],
+    faultyPool: [optional(text), 'The full or unhealthy storage that is the reason for that, as `NODE/STORAGE`.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isWait: [flag, 'True if the warning says what the run is waiting for.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],

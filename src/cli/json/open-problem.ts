@@ -19,6 +19,7 @@ export const openProblem = object<MachineProblem>({
   remedy: [optional(text), 'The steps as one line.'],
   isUnconfirmed: [flag, 'True if a failed upgrade may have damaged the machine, which has not been inspected since.'],
   isOnlyHalfInstalled: [flag, 'True if the only damage is that some packages are not fully installed.'],
+  faultyPool: [optional(text), 'The full or unhealthy storage that is the cause, as `NODE/STORAGE`.'],
   isUnwatched: [flag, 'True if the machine is excluded from patching, and therefore no longer inspected.'],
   sinceMs: [number, 'When the problem began.'],
   run: [optional(text), 'The run that the summary comes from.'],

@@ -162,6 +162,7 @@ export const skippedMachines = list(
       isReserved: [flag, 'True if the machine waits for a paused run or a drained node.'],
       lacksApproval: [flag, 'True if it has work that the approved plan does not cover.'],
       followsOfflineNode: [flag, 'True if its backup storage is offline while a node is already known to be.'],
+      faultyPool: [optional(text), 'Its storage as `NODE/STORAGE`, if that is full.'],
       hasApprovedWork: [flag, 'True if the approved plan patches it, but an obstacle has appeared since.'],
       isExpected: [flag, 'True if the cause is no fault, for example a hold or a stopped guest.'],
       hasSkippedUpdates: [flag, 'True if all its updates are withheld or not selected.'],

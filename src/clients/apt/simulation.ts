@@ -145,6 +145,23 @@ export function upgradeDownloadSizeQuery({ chosen, pins }: Pick<PackageSet, 'cho
   return textQuery(pinnedAptCommand(pins, '--print-uris', ...skipPhasedUpdatesOptions, ...operation), parseDownloadSize);
 }
 
+/** Like `upgradeDownloadSizeQuery`, but also returns the size of all archives, which apt prints behind a slash if some are cached. */
+export function upgradeArchiveSizesQuery(
+  set: Pick<PackageSet, 'chosen' | 'pins'>,
+): Query<{ readonly missingBytes: number; readonly totalBytes: number }> {
+  return textQuery(upgradeDownloadSizeQuery(set).command, (text, source) => {
+    const missingBytes = parseDownloadSize(text, source);
+    const [, number, unit] = /^Need to get [\d.,]+ [kMGT]?B\/([\d.,]+) ([kMGT]?)B/m.exec(text) ?? [];
+    const totalBytes = number === undefined ? missingBytes : parseAptSize(number, unit);
+    if (!Number.isFinite(totalBytes)) throw createUnparsableOutputError(source, 'the size of all archives', number);
+    return { missingBytes, totalBytes };
+  });
+}
+
+function parseAptSize(number: string | undefined, unit: string | undefined): number {
+  return Number(number?.replaceAll(',', '')) * 1000 ** ' kMGT'.indexOf(unit === '' ? ' ' : (unit ?? ''));
+}
+
 /**
  * Adds up the sizes in the output of `apt-get --print-uris`, which has one `'URL' FILE BYTES HASH` line per archive. The sum is checked
  * against the rounded total that apt prints.
@@ -163,7 +180,7 @@ function parseDownloadSize(text: string, source: CommandOutputOrigin): number {
   const sum = sizes.reduce((all, bytes) => all + bytes, 0);
   const [, number, unit] = /^Need to get ([\d.,]+) ([kMGT]?)B/m.exec(text) ?? [];
   if (number === undefined && sizes.length === 0) return 0;
-  const reportedBytes = Number(number?.replaceAll(',', '')) * 1000 ** ' kMGT'.indexOf(unit === '' ? ' ' : (unit ?? ''));
+  const reportedBytes = parseAptSize(number, unit);
   if (!(Math.abs(reportedBytes - sum) <= reportedBytes * 0.06))
     throw createUnparsableOutputError(
       source,

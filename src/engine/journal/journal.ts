@@ -15,9 +15,10 @@ import { Timekeeper } from './timekeeper.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
- * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output, and 0.7.0 wrote version 2.
+ * are refused. Releases up to 0.6.0 wrote version 1, which an entry keeps in memory and in JSON output, 0.7.0 wrote version 2,
+ * and 0.8.0 version 3.
  */
-const journalVersion = 3;
+const journalVersion = 4;
 
 type Listener = (entry: JournalEntry, state: RunState) => void;
 
@@ -193,7 +194,7 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
     throw new DamagedLineError('is not JSON');
   }
   const entry = parsed as Partial<Omit<JournalEntry, 'v'>> & { v?: unknown; before?: string };
-  if (![1, 2, journalVersion].some((version) => version === entry.v))
+  if (![1, 2, 3, journalVersion].some((version) => version === entry.v))
     throw new DamagedLineError(
       `has version ${String(entry.v)}, but this proxroll only reads versions up to ${journalVersion}; resume it with the release that wrote it, or cancel it there`,
     );

@@ -85,9 +85,11 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     if (found !== undefined && (await yieldToBackupJobs(found, running, context))) continue;
     const lockedGuest = found === undefined || hasTurnBegun(found.node, context) ? undefined : await findLockedGuest(found, stage, context);
     if (lockedGuest !== undefined) locked.set(lockedGuest.turn, lockedGuest);
+    const mustWait =
+      found !== undefined && lockedGuest === undefined && (await mustWaitForOthers(found, stage, [...running.keys()], context));
     // A turn that has ended during those queries may have failed.
     if (lockedGuest !== undefined || running.size < runningCount) continue;
-    const next = found !== undefined && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
+    const next = found !== undefined && !mustWait && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
     const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
     if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, { failed: true }, context);
     else if (next !== undefined) begin(next);
@@ -125,6 +127,19 @@ async function yieldToBackupJobs(
     await refreshAfterWait(context);
   }
   return true;
+}
+
+/** If the stage cannot tell, the turn waits, and its own steps report the cause. */
+async function mustWaitForOthers(
+  next: MachinePlan,
+  stage: MachinePatchStage,
+  running: readonly MachinePlan[],
+  context: RunContext,
+): Promise<boolean> {
+  if (running.length === 0 || hasMachineUndoStarted(next.node, context)) return false;
+  return (
+    (await runOrReturnSkipReason(next.node, context.runtime, () => stage.mustWaitForOthers?.(next, running, context) ?? false)) !== false
+  );
 }
 
 /** Removes the first guest that becomes free from `locked`, or skips them all. */
@@ -257,6 +272,7 @@ function listCountedFailures(
   const state = context.state();
   const counted = listFailedMachines(machinePlans, context).filter((node) => {
     const turn = findMachinePlan(node, state);
+    if (state.nodesDone.some((done) => done.node === node && done.faultyPool !== undefined)) return false;
     if (stage.refresh === undefined || turn === undefined) return true;
     const hasCommandFailed = hasCommandOfTurnFailed(turn, state);
     return countsTowardsFailureLimit({

@@ -1,4 +1,5 @@
 /** Ends a machine's turn, either as a success or, after a step has failed, by undoing its changes. */
+import type { PoolFault } from '../../gates/pool-fault.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
@@ -91,8 +92,9 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
  * machines.
  */
 export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
-  const reason = toFailureReason(error, context);
-  const failure = { code: error.code, reason };
+  const hostFault = await findHostFault(step, context);
+  const reason = hostFault === undefined ? toFailureReason(error, context) : toHostFaultReason(step, error, hostFault, context);
+  const failure = { code: error.code, reason, isHostFault: hostFault !== undefined };
   const effect = judgeFailedRestart(step, error, context);
   if (effect !== undefined) await context.record({ type: 'step.abandoned', step: step.id, effect });
   if (effect === 'none' && (await postponeLockedRestart(step, reason, context))) return;
@@ -103,13 +105,34 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   if (!rollsBack) await recordPartialResult(step, context);
   if (undo === undefined || 'why' in undo) {
     const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
-    const conclusion = await concludeFailure(step, error.code, context);
+    const conclusion =
+      hostFault === undefined
+        ? await concludeFailure(step, error.code, context)
+        : { notes: [], isUpdateBlamed: false, faultyPool: hostFault.faultyPool };
     const notes = [formatCauseAndAdvice(failure.reason), ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
     return endFailedTurn(step, { ...conclusion, notes }, context, error.code !== 'host.silent');
   }
   const { steps, undone } = undo;
   await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
   await executeUndoSteps(step.node, context);
+}
+
+/** A host that cannot be asked excuses nothing. */
+async function findHostFault(step: MachineStep, context: RunContext): Promise<PoolFault | undefined> {
+  const found = await runOrReturnSkipReason(step.node, context.runtime, async () => ({
+    fault: await findStage(step, context)?.findHostFault?.(step, context),
+  }));
+  return 'fault' in found ? found.fault : undefined;
+}
+
+/** The fault of the host comes first, because it also affects other guests, and nothing can be repaired while it lasts. */
+function toHostFaultReason(step: MachineStep, error: PauseError, { why, remedy }: PoolFault, context: RunContext): PauseReason {
+  const { headline, evidence, advice } = toFailureReason(error, context);
+  return {
+    headline: `${why}, which is no fault of the update`,
+    evidence: `${headline}: ${evidence}`,
+    advice: `${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.node}` : advice}`,
+  };
 }
 
 /** A long backup is no failure of its guest. The turn goes on without the restart, unless a further change depends on it. */

@@ -1,4 +1,5 @@
 /** Records what a turn has left unverified or unfinished, and ends the unfinished work that it has done. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
@@ -177,12 +178,19 @@ function describeTurn(
     state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
   );
   const sinceMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
-  const fault = { ...texts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
+  const pool = omitUndefined({ faultyPool: findFaultyPool(record.title, state) });
+  const fault = { ...texts, ...pool, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
   return {
     fault: isRefreshFailure ? { ...fault, isRefreshFailure } : fault,
     advised: copies.length === 0 ? record : { ...record, copies },
   };
+}
+
+function findFaultyPool(title: string, state: RunState): string | undefined {
+  const turn = state.nodesDone.find(({ node }) => node === title);
+  const skip = state.plan?.skippedMachines.find(({ subject }) => subject === title);
+  return turn?.faultyPool ?? findDoubt(title, state)?.faultyPool ?? skip?.faultyPool;
 }
 
 function findSchedule({ schedule, trigger }: RunState): string | undefined {

@@ -14,6 +14,7 @@ import type { Inventory } from '../../model/inventory/inventory.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
+import { readPoolFaultOfStep } from '../../stages/os-patching/pools/host-fault.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import {
@@ -99,7 +100,7 @@ async function reviewTurn(record: MachineRecord, turn: UnverifiedTurn, cluster: 
 /** Returns `undefined` for a guest that was withdrawn from patching, which may no longer be entered. */
 async function inspectDamage(
   record: MachineRecord,
-  { run, title, removedByRun, isLost }: UnverifiedTurn,
+  { run, title, removedByRun, isLost, faultyPool }: UnverifiedTurn,
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<DamageInspection | undefined> {
@@ -132,6 +133,9 @@ async function inspectDamage(
   const probed = await listProbeRegressions(title, context);
   if (step === undefined) return { regressions: probed };
   if (target.kind !== 'machine') return { regressions: [target.row.readError ?? 'its state is unknown'] };
+  // Services keep running on a disk that refuses writes.
+  const poolFault = faultyPool === undefined ? undefined : await readPoolFaultOfStep(step, context);
+  if (poolFault !== undefined) return { regressions: [poolFault.why] };
   context.hosts.registerMachine(title, target.host);
   const hasJustEnded = Math.abs(runtime.ports.clock.now() - state.lastAtMs) < afterRunMs;
   // What has vanished in a doubtful turn must not pass for the administrator's removal, however late the first inspection is.

@@ -219,6 +219,8 @@ export interface SkipReason {
   readonly hasApprovedWork?: true;
   /** True if its backup storage is offline while a node is, and that node or one of its guests already has an open problem. */
   readonly followsOfflineNode?: true;
+  /** Its storage as `NODE/STORAGE`, if that is full. */
+  readonly faultyPool?: string;
   /** True if the machine has work that the approved plan does not cover. */
   readonly lacksApproval?: true;
   /** True if the machine or its node is on hold, so that its work only waits. */

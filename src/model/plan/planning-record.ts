@@ -1,4 +1,5 @@
 /** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
+import type { ThinPoolLimits } from '../cluster/thin-pool.ts';
 import type { BackupVolume } from '../guests/backup.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { PackageSet } from '../packages/package-set.ts';
@@ -39,6 +40,8 @@ export interface InspectedSystem {
   readonly reclaimable?: ReclaimableSpace;
   /** The space that a snapshot of a guest's thick zvols takes at once. */
   readonly usedReservationBytes?: number;
+  /** What decides whether LVM takes a snapshot, for each thin pool under a guest. */
+  readonly thinPools?: readonly { readonly storage: string; readonly metadataPercent: number; readonly limits: ThinPoolLimits }[];
   /** Set for a guest with the setting `backup`: what that storage lists for it. */
   readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]> };
 }

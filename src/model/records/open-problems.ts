@@ -23,6 +23,8 @@ export interface MachineProblem {
   readonly isOnlyHalfInstalled?: true;
   /** True if the machine is excluded from patching, so that it is neither inspected nor reminded of. */
   readonly isUnwatched?: true;
+  /** The full or unhealthy storage that is the cause, as `NODE/STORAGE`. */
+  readonly faultyPool?: string;
   readonly sinceMs: number;
   readonly run?: string;
 }
@@ -89,6 +91,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const details = omitUndefined({
     vmid: record.guest?.vmid,
     run: first.run || undefined,
+    faultyPool: first.faultyPool,
     remedy: formatAdviceLine(steps) || undefined,
     evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,

@@ -13,6 +13,8 @@ const turnFaultSchema = faultSchema.extend({
   copies: z.array(z.string()).readonly(),
   /** True while the machine is excluded from patching. */
   isUnwatched: z.boolean().optional(),
+  /** The full or unhealthy storage that is the cause, as `NODE/STORAGE`. */
+  faultyPool: z.string().optional(),
 });
 
 /** A turn after which the machine did not pass its baseline. The run's journal has that baseline, under the machine's title at that time. */

@@ -269,9 +269,11 @@ export type RunEvent =
       readonly unrelatedDamage?: readonly string[];
       /** Whether the update is blamed for any damage. It is set if a rollback, now or earlier, has not made the guest work. */
       readonly isUpdateBlamed?: boolean;
+      /** The storage, as `NODE/STORAGE`, that was full or unhealthy when the guest failed. The failure says nothing about its update. */
+      readonly faultyPool?: string;
       /** True if the guest's storage had no room for its snapshot. */
       readonly lackedSnapshotSpace?: true;
-      /** True if the guest was left unchanged, because it could not get its backup. That is a fault, but no failure of its update. */
+      /** True if the guest was left unchanged, because it could not get its backup or its storage had no room. That is a fault, but no failure of its update. */
       readonly isSkippedForFault?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
@@ -308,6 +310,8 @@ export type RunEvent =
       readonly isRejectedInstall?: true;
       /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
       readonly isDoubt?: true;
+      /** The storage, as `NODE/STORAGE`, whose fault is the reason for that doubt. */
+      readonly faultyPool?: string;
       /** True if the warning is about an update that waits for a restart. */
       readonly isRestartDue?: true;
     }

@@ -2,6 +2,7 @@
  * A temporary change is a change that the run reverts later, such as enabling HA maintenance mode. `proxroll changes` lists them.
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
+import { getThinSnapshotVolume } from '../cluster/thin-pool.ts';
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
@@ -101,6 +102,8 @@ export type TemporaryChange =
        * proxroll does not start it.
        */
       readonly rollbackTo?: string;
+      /** The disks on LVM-thin, as `VOLUME_GROUP/NAME`, that this rollback has removed and not created again. */
+      readonly missingDisks?: readonly string[];
     })
   /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
@@ -181,6 +184,7 @@ export function listNooutTargets({ node, osds }: Extract<TemporaryChange, { kind
 }
 
 export type TemporaryGuestChange = Extract<TemporaryChange, { vmid: number }>;
+export type StoppedGuestChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
 
 /** Returns whether the run has stopped waiting for a guest that it asked to shut down, and has reported that the guest may still stop. */
 export function isReportedAsStopping(change: TemporaryChange): boolean {
@@ -188,9 +192,14 @@ export function isReportedAsStopping(change: TemporaryChange): boolean {
 }
 
 /** Returns the commands with which an administrator completes a rollback. The guest only starts if the rollback has succeeded. */
-export function formatRollbackCompletion({ guest, vmid, home }: TemporaryGuestChange, snapshot: string): string {
+export function formatRollbackCompletion({ guest, vmid, home, missingDisks = [] }: StoppedGuestChange, snapshot: string): string {
   const tool = getGuestCliTool(guest);
-  return `on ${home}: ${tool} unlock ${vmid}; ${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`;
+  const creations = missingDisks
+    .map((disk) => getThinSnapshotVolume(disk, snapshot))
+    .map(({ name, snapshotPath }) => `lvcreate -kn -n ${name} -s ${snapshotPath}`);
+  // The lock stays if a disk cannot be created, and keeps the rollback from removing another one.
+  const preparation = [...creations, `${tool} unlock ${vmid}`].join(' && ');
+  return `on ${home}: ${preparation}; ${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`;
 }
 
 interface ChangeFormatters<L> {
@@ -261,7 +270,9 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   'guest-stopped': {
     name: ({ title, home, rollbackTo }) => `${title} ${rollbackTo === undefined ? 'stopped' : 'in a rollback'} on ${home}`,
-    text: ({ title, home, askedAtMs, rollbackTo, on = home }) => {
+    text: ({ title, home, askedAtMs, rollbackTo, missingDisks, on = home }) => {
+      if (missingDisks !== undefined)
+        return `${title} is stopped on ${home} in an unfinished rollback, which has removed ${missingDisks.join(', ')}`;
       if (rollbackTo !== undefined) return `${title} is stopped on ${home} in an unfinished rollback`;
       return askedAtMs === undefined
         ? `${title} is stopped on ${home}`

@@ -35,6 +35,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'ha-manager': 'status|(?:crm-command|set) _',
   journalctl: '-_',
   ls: '-_ _',
+  lvcreate: '-_',
   lvextend: '-_',
   'lxc-stop': '-_',
   man: 'proxroll|proxroll-config|lvmthin',
@@ -44,7 +45,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   nvme: 'list-subsys',
   'omv-salt': 'deploy _',
   pbs3to4: '-_',
-  pct: '(?:config|enter|listsnapshot|reboot|shutdown|start|status|stop|unlock) _|(?:delsnapshot|exec|migrate|restore|rollback|set) _ _',
+  pct: '(?:config|enter|fstrim|listsnapshot|reboot|shutdown|start|status|stop|unlock) _|(?:delsnapshot|exec|migrate|restore|rollback|set) _ _',
   'proxmox-backup-manager': '_ _',
   'proxmox-boot-tool': 'clean|refresh|status|(?:format|init|kernel) _',
   proxroll: `(?:-c _ )?(?:${[
@@ -73,7 +74,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'update-grub': '',
   'update-initramfs': '-_',
   vzdump: '\\d_?',
-  zfs: 'rollback -r _',
+  zfs: '(?:release _|rollback -r) _',
   zgenhostid: '-_',
   zpool: 'status|clear _',
 };

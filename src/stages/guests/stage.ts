@@ -1,7 +1,7 @@
 /** This stage installs updates inside guests. A guest that needs a restart is restarted from its Proxmox node. */
 import type { MachinePatchStage } from '../../engine/runtime.ts';
 import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { pruneCopiesAfterRun } from '../os-patching/copies/prune-copies.ts';
+import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { readGuestsStoredOnMachine } from '../os-patching/steps/dependencies.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
@@ -36,6 +36,6 @@ export const guestPatchingStage: MachinePatchStage = {
     isFileServer: servesSmbOrNfs(ports),
     wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
   })),
-  cleanUpAfterRun: pruneCopiesAfterRun,
+  cleanUpAfterRun: cleanUpGuestsAfterRun,
   configHintCommand: 'proxroll guests',
 };

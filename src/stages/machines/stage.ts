@@ -25,7 +25,7 @@ import {
 } from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
-import { pruneCopiesAfterRun } from '../os-patching/copies/prune-copies.ts';
+import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { servesSmbOrNfs } from '../../gates/file-servers.ts';
 
 const name = 'machines';
@@ -119,7 +119,7 @@ export const machinePatchingStage: MachinePatchStage = {
       canStopGuests: true,
     };
   }),
-  cleanUpAfterRun: pruneCopiesAfterRun,
+  cleanUpAfterRun: cleanUpGuestsAfterRun,
   undo: async (step, failure, context) => {
     const undo = (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps);
     // The snapshot was taken while the server was offline, so the server has to be brought online again after a rollback.

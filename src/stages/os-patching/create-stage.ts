@@ -23,13 +23,16 @@ import { inspectMachine } from './inspect-machine.ts';
 import type { MachineInspection, PatchableMachineInspection } from './inspection.ts';
 import { getMachineConnectionTarget, getMachineId, type MachinePatchSelection, type MachineToPatch } from './machine.ts';
 import { splitUniqueAndDuplicateAddresses, findMachineDependents } from './dependents.ts';
-import { skipGuestsOnFullPools } from './pool-check.ts';
+import { mustWaitForPoolSpace } from './pools/competing-turns.ts';
+import { readPoolFaultOfStep, skipGuestsOnFullPools } from './pools/host-fault.ts';
+import { skipGuestsLackingPoolSpace } from './pools/pool-check.ts';
+import { readSnapshotSpaceFacts } from './pools/snapshot-space.ts';
 import { findDependencyObstacle } from './dependency-obstacles.ts';
 import { hasRestartedDuringTurn, readRestartNeed } from './restart-due.ts';
 import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { findNodeHoldForStep } from './node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
-import { describeKeptGuestSnapshot } from './rollback/rollback-facts.ts';
+import { readKeptSnapshotNotes } from './rollback/rollback-facts.ts';
 import { concludeGuestFailure, isDamageKnownAsUnrelated } from './rollback/rollback-result.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { describeKeptGuestBackup } from './backup/restore-advice.ts';
@@ -56,7 +59,6 @@ import { readPatchHistory, type PatchHistory } from './withhold-updates.ts';
 import { findLastLockWait, readForeignLock } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
-import { readUsedReservationBytes, readZfsSnapshotsOfStep } from './rollback/zfs-volumes.ts';
 import { findDependentReservation, toReservedSkip } from '../../gates/reservations.ts';
 import { skipReservedMachines } from './reserved-machines.ts';
 import { isRestartApproved } from '../../gates/approval-coverage.ts';
@@ -142,7 +144,7 @@ export function createOsPatchingStage(
   const select = (config: Config, cluster: ClusterState) =>
     skipGuestsWithoutBackup(skipCommandOnlyMachines(selectAll(config, cluster), config), config, cluster);
   const selectForRun = ({ config, targets }: Runtime, cluster: ClusterState) =>
-    selectTargets(skipReservedMachines(select(config, cluster), config, cluster), name, targets);
+    selectTargets(skipReservedMachines(skipGuestsOnFullPools(select(config, cluster), config, cluster), config, cluster), name, targets);
   return {
     name,
     steps,
@@ -169,12 +171,10 @@ export function createOsPatchingStage(
             ...inspection,
             addresses: inspection.identity.addresses,
             ...(await readExistingBackups(machine, cluster, runtime)),
-            ...omitUndefined({
-              usedReservationBytes: machine.guest && (await readUsedReservationBytes(machine.guest, cluster, runtime.ports.shell)),
-            }),
+            ...(await readSnapshotSpaceFacts(machine.guest, cluster, runtime.ports.shell)),
           });
       const plan = await planStage(name, inspected, history.records, cluster, runtime, steps, getSpecifics);
-      return skipGuestsOnFullPools(
+      return skipGuestsLackingPoolSpace(
         {
           machines: sortMachinesInPatchOrder(plan.machines, history.records).map((turn) => noteUnrelatedDamage(turn, history.records)),
           skippedMachines: [...skippedMachines, ...plan.skippedMachines],
@@ -201,12 +201,14 @@ export function createOsPatchingStage(
       if (await isDamageKnownAsUnrelated(step, failure.code, context)) return undefined;
       return (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps);
     },
+    mustWaitForOthers: mustWaitForPoolSpace,
+    findHostFault: readPoolFaultOfStep,
     concludeFailure: concludeGuestFailure,
     hasLockWaitTimedOut: (step, context) => findLastLockWait(step, context)?.hasTimedOut === true,
     readForeignLock,
     getHealthBaseline: getRecordedBaseline,
     afterFailure: async (step, context) => [
-      ...describeKeptGuestSnapshot(step, context, await readZfsSnapshotsOfStep(step, context)),
+      ...(await readKeptSnapshotNotes(step, context)),
       ...(await describeKeptGuestBackup(step, context)),
     ],
     deleteDownloads: deleteMachineDownloads,
@@ -313,7 +315,7 @@ async function planStage(
     if (!plan.steps.some(isUpgradeStep)) return findUnmetBackupRequirement(machine, runtime.config, cluster) ?? plan;
     // Only a guest that is going to be changed is worth the queries.
     const record = findMachineRecord(records, machine.title);
-    const protection = await chooseProtection(machine, consumers.machine, inspection.fuseMounts, cluster, runtime, record);
+    const protection = await chooseProtection(machine, consumers.machine, inspection, cluster, runtime, record);
     if ('why' in protection) return protection;
     const unmet = protection.backup === undefined ? findUnmetBackupRequirement(machine, runtime.config, cluster) : undefined;
     if (unmet !== undefined) return unmet;

@@ -5,14 +5,17 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { PlannedBackup } from '../../model/plan/step.ts';
-import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 import { planBackup } from './backup/plan-backup.ts';
 import { findFreezeHazard } from './freeze-hazard.ts';
+import type { PatchableMachineInspection } from './inspection.ts';
 import type { MachineToPatch } from './machine.ts';
 import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
 import { readZfsSnapshots } from './rollback/zfs-volumes.ts';
 import { hasExternalSnapshots } from '../../gates/zfs-rollback.ts';
-import { findSnapshotSpaceShortage } from './pool-check.ts';
+import { listGuestStorages } from './pools/read-pools.ts';
+import { findSnapshotSpaceShortage } from './pools/snapshot-space.ts';
+import { readUpgradeWriteBytes } from './pools/upgrade-writes.ts';
 import { findEarlierSnapshotShortage } from './rollback/snapshot-shortage.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { findCopyPileUp } from '../../gates/guest-copies.ts';
@@ -30,7 +33,7 @@ export interface Protection {
 export async function chooseProtection(
   machine: MachineToPatch,
   identity: MachineIdentity,
-  fuseMounts: QueryResult<readonly string[]>,
+  { fuseMounts, tool, pending }: Pick<PatchableMachineInspection, 'fuseMounts' | 'tool' | 'pending'>,
   cluster: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
   record?: MachineRecord,
@@ -40,14 +43,20 @@ export async function chooseProtection(
   if (guest.kind === 'lxc' && !fuseMounts.known && (settings.snapshot !== false || typeof settings.backup === 'string'))
     return { why: `cannot tell whether it is safe to freeze: ${fuseMounts.why}`, remedy: 'check that /proc is mounted in the guest' };
   const mounts = valueOrDefault(fuseMounts, []);
+  // An upgrade whose size cannot be read is left to the check of the pool's free space.
+  const readWriteBytes = async (): Promise<number> =>
+    valueOrDefault(await readUpgradeWriteBytes({ tool, pending }, guest, cluster, runtime), 0);
   const obstacle =
     (await findSnapshotObstacle(machine, cluster, runtime)) ??
     (await findFreezeHazard(guest, mounts, ['snapshot', settings.snapshot], cluster, runtime)) ??
-    (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime)) ??
+    (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime, readWriteBytes)) ??
     findSnapshotPileUp(machine, record) ??
     (typeof settings.backup === 'string' ? await findEarlierSnapshotShortage(record, runtime.ports.store) : undefined);
   if (settings.snapshot !== false && obstacle === undefined)
-    return { snapshot: true, hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, cluster, runtime.ports.shell)) };
+    return {
+      snapshot: true,
+      hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, listGuestStorages(guest, cluster, runtime.ports.shell))),
+    };
   const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
   if (typeof settings.backup !== 'string') return obstacle === undefined || settings.snapshot === 'if-possible' ? unprotected : obstacle;
   const backup =

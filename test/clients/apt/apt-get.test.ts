@@ -9,7 +9,12 @@ import {
   fetchedRepositoriesQuery,
 } from '../../../src/clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
-import { upgradeDownloadSizeQuery, parseAptSimulation, upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
+import {
+  upgradeArchiveSizesQuery,
+  upgradeDownloadSizeQuery,
+  parseAptSimulation,
+  upgradeSimulationQuery,
+} from '../../../src/clients/apt/simulation.ts';
 import { toCommandResult, readRecordedText, readRecording } from '../../support/recorded.ts';
 import { assertUnparsable, parsed, source } from '../command-results.ts';
 
@@ -74,6 +79,11 @@ test('passes on the message from apt for any other failure', () =>
 test('sums the download sizes that apt reports', () => {
   const { stdout } = readRecording('debian-12', 'apt-get-print-uris');
   assert.equal(parsed(upgradeDownloadSizeQuery({}), stdout), 158_825_176);
+  assert.deepEqual(parsed(upgradeArchiveSizesQuery({}), stdout), { missingBytes: 158_825_176, totalBytes: 198_000_000 });
+  assert.deepEqual(parsed(upgradeArchiveSizesQuery({}), stdout.replace('/198 MB', '')), {
+    missingBytes: 158_825_176,
+    totalBytes: 158_825_176,
+  });
   assert.equal(
     parsed(upgradeDownloadSizeQuery({}), stdout.replace(/^'.*\n/gm, '').replace('Need to get 159 MB/198 MB', 'Need to get 0 B/198 MB')),
     0,

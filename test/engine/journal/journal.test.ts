@@ -61,8 +61,8 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   ['a line that is not JSON', (lines) => lines.map((line, at) => (at === 1 ? 'hello' : line)), /line 2 is not JSON/],
   [
     'a line of another version',
-    (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":3', '"v":4') : line)),
-    /line 2 has version 4, but this proxroll only reads versions up to 3/,
+    (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":4', '"v":5') : line)),
+    /line 2 has version 5, but this proxroll only reads versions up to 4/,
   ],
   ['no beginning', () => [], /it has no first entry/],
 ];

@@ -1,6 +1,6 @@
 /** One node whose containers are patched every night, and the nodes of their replicas, with the whole program and its messages. */
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
-import type { GuestSpec } from '../../../sim/world/spec.ts';
+import type { GuestSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { enforceBrokenGuestInvariant } from './broken-guest-invariant.ts';
@@ -25,6 +25,7 @@ export class NightlySite {
     config: string,
     schedule = 'targets: type:ct',
     shellHooks: readonly ShellHooks[] = [],
+    more: Partial<Pick<WorldSpec, 'nodes' | 'storages'>> = {},
   ): Promise<NightlySite> {
     const storages = { zfs: { type: 'zfspool', content: 'images,rootdir' }, usb: { type: 'dir', content: 'backup' } } as const;
     const common = `time_zone: UTC\nreceivers: { us: { kind: mail, to: [root] } }\nschedules: { nightly: { schedule: daily 03:00, ${schedule} } }`;
@@ -32,7 +33,11 @@ export class NightlySite {
     const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
     return new NightlySite(
       await SimulatedProgram.make({
-        world: { nodes: Object.fromEntries(names.map((name) => [name, {}])), storages, guests },
+        world: {
+          nodes: more.nodes ?? Object.fromEntries(names.map((name) => [name, {}])),
+          storages: { ...storages, ...more.storages },
+          guests,
+        },
         ownNode: 'pve1',
         config: `${common}\n${config}\n`,
         mail,

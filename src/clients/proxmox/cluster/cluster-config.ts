@@ -34,6 +34,8 @@ export interface ClusterConfig extends HaConfig, StorageServerConfig {
   readonly thinPools: readonly { readonly storage: string; readonly name: string }[];
   /** The dataset that holds the volumes of each local ZFS storage, such as `rpool/data`. */
   readonly zfsPools: readonly { readonly storage: string; readonly name: string }[];
+  /** The storages that keep each snapshot as a volume of its own. With `saferemove`, a removed volume keeps its space until it is wiped. */
+  readonly volumeChains: readonly { readonly storage: string; readonly wipesRemovedVolumes: boolean }[];
   /** Maps each storage name to its snippets folder. */
   readonly snippetFolders: Readonly<Record<string, string>>;
   /**
@@ -94,6 +96,7 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
       mappedFolders: sections('mapping/directory.cfg').flatMap(parseMappedFolders),
       thinPools: sections('storage.cfg').flatMap(parseThinPool),
       zfsPools: sections('storage.cfg').flatMap(parseZfsPool),
+      volumeChains: sections('storage.cfg').flatMap(parseVolumeChain),
       snippetFolders: findSnippetFolders(sections('storage.cfg')),
       ...omitUndefined({ storages, crs, migrationNetwork }),
       ...(maxWorkers >= 1 ? { maxWorkers } : {}),
@@ -209,4 +212,8 @@ function parseThinPool(storage: Section): ClusterConfig['thinPools'] {
 function parseZfsPool(storage: Section): ClusterConfig['zfsPools'] {
   const name = getValue(storage, 'pool') ?? '';
   return storage.type === 'zfspool' && /^\w[\w.:/-]*$/.test(name) ? [{ storage: storage.id, name }] : [];
+}
+
+function parseVolumeChain(storage: Section): ClusterConfig['volumeChains'] {
+  return isSet(storage, 'snapshot-as-volume-chain') ? [{ storage: storage.id, wipesRemovedVolumes: isSet(storage, 'saferemove') }] : [];
 }

@@ -12,7 +12,7 @@ import { knownValue, valueOrDefault, type QueryResult } from '../../../model/que
 import { planBackup } from '../../os-patching/backup/plan-backup.ts';
 import { fuseMountsQuery } from '../../os-patching/clients/container-mounts.ts';
 import { guestToMachine } from '../../os-patching/machine.ts';
-import { findSnapshotSpaceShortage } from '../../os-patching/pool-check.ts';
+import { findSnapshotSpaceShortage } from '../../os-patching/pools/snapshot-space.ts';
 import { findSnapshotObstacle } from '../../os-patching/rollback/snapshot-support.ts';
 import { tryQueries } from '../../pve/discovery/try-read.ts';
 import { containerFeaturesQuery } from '../clients/container-features.ts';

@@ -46,6 +46,7 @@ import { getStepStartMs } from '../steps/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { deleteUnusedBackups, makeRoomForBackup } from './earlier-backups.ts';
+import { isBackupSnapshotRefused } from './plan-backup.ts';
 import { readTrackedJobs } from '../../../engine/safety/backup-job-gate.ts';
 
 export const backUpGuestHandler = defineMachineStep(
@@ -128,24 +129,26 @@ async function prepareBackup(step: MachineStep, context: RunContext): Promise<Ba
   const existing = await listBackupsOrSkip(step, context);
   const current = await readGuest(step, context);
   if ((await findRecent(step, current.guest, existing, context)) !== undefined) return undefined;
-  const obstacle = findObstacle(step, current, existing, context) ?? findEndlessRepetition(step, context);
+  const isSnapshotRefused = await isBackupSnapshotRefused(current.guest, context.getClusterState(), context.runtime.ports);
+  const obstacle = findObstacle(step, current, isSnapshotRefused, existing, context) ?? findEndlessRepetition(step, context);
   if (obstacle !== undefined) throw toSkip(createBackupFailure(step, 'was not started', obstacle));
   // The other task may have backed the guest up, moved it or filled the storage, so the attempt begins again.
   if (await waitForOtherTasks(step, context)) throw new StepNotStartedError('another task has delayed the backup');
   const noRoom = await makeRoomForBackup(step, current.guest, current.storages, context);
   if (noRoom !== undefined) throw toSkip(createBackupFailure(step, 'was not started', noRoom));
   await confirmStepAllowed(step, context);
-  return chooseBackupMode(current.guest, unwrapQueryResultOrThrow(current.guest.config), current.storages);
+  return chooseBackupMode(current.guest, unwrapQueryResultOrThrow(current.guest.config), current.storages, isSnapshotRefused);
 }
 
 function findObstacle(
   step: MachineStep,
   { guest, storages }: GuestOnNode,
+  isSnapshotRefused: boolean,
   existing: readonly BackupVolume[],
   { runtime: { config } }: RunContext,
 ): SkipReason | undefined {
   const planned = getPlannedBackup(step);
-  const { leftOut, freeze } = predictBackup(guest, unwrapQueryResultOrThrow(guest.config), planned.storage, storages);
+  const { leftOut, freeze } = predictBackup(guest, unwrapQueryResultOrThrow(guest.config), planned.storage, storages, isSnapshotRefused);
   const unplanned = leftOut.filter((volume) => !planned.leftOut.includes(volume));
   const remedy = 'check the new plan with proxroll plan';
   if (unplanned.length > 0) return { why: `it would leave out ${unplanned.join(', ')}, which the plan did not say`, remedy };

@@ -21,6 +21,7 @@ import { knownValue, valueOrDefault, type QueryResult } from '../../../model/que
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { excludedPathsQuery, findOwningRun } from '../clients/vzdump.ts';
+import { findThinSnapshotRefusal } from '../pools/snapshot-space.ts';
 import type { MachineToPatch } from '../machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -49,7 +50,7 @@ export async function planBackup(
   const excluded = await queryExcludedPaths(guest, cluster, ports);
   if (!excluded.known) return { why: `cannot plan its backup: ${excluded.why}`, remedy: `check /etc/vzdump.conf on ${node}` };
   const backup = {
-    ...predictBackup(guest, guest.config.value, storage, cluster.storages.value),
+    ...predictBackup(guest, guest.config.value, storage, cluster.storages.value, await isBackupSnapshotRefused(guest, cluster, ports)),
     ...omitUndefined({ excludedPaths: excluded.value }),
   };
   const reserveBytes = config.limits.pool_free_mib * mib;
@@ -62,6 +63,11 @@ export async function planBackup(
   // The step can make room by deleting proxroll's own backup.
   const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
   return findBackupSpaceShortage(row, existing.value, reserveBytes) ?? findProtectionShortage(row, guest.kind, foreign) ?? backup;
+}
+
+/** Only the backup of a container takes a snapshot on the guest's storage. */
+export async function isBackupSnapshotRefused(guest: GuestFacts, cluster: ClusterState, { shell }: Runtime['ports']): Promise<boolean> {
+  return guest.kind === 'lxc' && (await findThinSnapshotRefusal(guest, cluster, shell)) !== undefined;
 }
 
 async function hasReportedOfflineNode({ nodes, guests }: ClusterState, { store }: Runtime['ports']): Promise<boolean> {

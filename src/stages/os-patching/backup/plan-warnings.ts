@@ -2,7 +2,7 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { findNewest, findRecentBackup, hasAmpleBackupSpace, predictBackup, sumBackedUpBytes } from '../../../gates/guest-backup.ts';
+import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/guest-backup.ts';
 import { findCopyPileUp } from '../../../gates/guest-copies.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -19,6 +19,8 @@ import { listExclusionWarnings } from './exclusion-warnings.ts';
 interface BackupTarget {
   readonly row: StorageFacts;
   readonly guests: readonly GuestFacts[];
+  /** The containers among them that vzdump first copies to a temporary folder. */
+  readonly copied: readonly GuestFacts[];
 }
 
 export async function listBackupWarnings(
@@ -52,14 +54,12 @@ async function checkPileUps(
 }
 
 async function checkTemporaryCopies(
-  { row, guests }: BackupTarget,
-  { nodes, ownNode, storages }: ClusterState,
+  { row, copied }: BackupTarget,
+  { nodes, ownNode }: ClusterState,
   { ports: { shell } }: Pick<Runtime, 'ports'>,
 ): Promise<readonly Finding[]> {
   const findings: Finding[] = [];
-  for (const guest of guests) {
-    if (!guest.config.known || predictBackup(guest, guest.config.value, row.storage, valueOrDefault(storages, [])).freeze !== 'copy')
-      continue;
+  for (const guest of copied) {
     const host = buildNodeConnectionTarget(nodes.find(({ name }) => name === guest.node) ?? { name: guest.node }, ownNode);
     findings.push(...(await checkTemporarySpace(guest, row, { shell, host })));
   }
@@ -75,7 +75,8 @@ function listBackupTargets({ machines = [] }: Plan, { guests, storages }: Cluste
     const row = valueOrDefault(storages, []).find(({ node, storage }) => node === guest?.node && storage === backup.storage);
     if (guest === undefined || row === undefined) continue;
     const key = row.shared ? row.storage : `${row.node}/${row.storage}`;
-    targets.set(key, { row, guests: [...(targets.get(key)?.guests ?? []), guest] });
+    const { guests: others = [], copied = [] } = targets.get(key) ?? {};
+    targets.set(key, { row, guests: [...others, guest], copied: backup.freeze === 'copy' ? [...copied, guest] : copied });
   }
   return [...targets.values()];
 }

@@ -63,8 +63,9 @@ export function lacksSnapshotSupport(log: string): boolean {
   return log.includes('snapshot feature is not available');
 }
 
+/** Recognises the refusals of ZFS and of LVM-thin. */
 export function lacksSnapshotSpace(log: string): boolean {
-  return log.includes('cannot create snapshot') && log.includes('out of space');
+  return (log.includes('cannot create snapshot') && log.includes('out of space')) || log.includes('Cannot create new thin volume');
 }
 
 /** A rollback removes the newer snapshots of replication. Until each job has run again, ours is its only base, which `--force` would destroy. */
@@ -123,6 +124,7 @@ export const snapshotRepairScripts = {
   // The start comes first, so that a deletion that fails does not keep the guest down.
   'start-and-remove': '"$1" unlock "$2" && "$1" start "$2" && "$1" delsnapshot "$2" "$3" --force',
   'roll-back': '"$1" unlock "$2" && "$1" rollback "$2" "$3"',
+  'roll-back-and-start': '"$1" unlock "$2" && "$1" rollback "$2" "$3" && "$1" start "$2"',
 } as const;
 
 export type SnapshotRepair = keyof typeof snapshotRepairScripts;

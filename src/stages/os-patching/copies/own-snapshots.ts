@@ -23,6 +23,7 @@ import {
 } from '../clients/guest-snapshots.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers } from '../rollback/snapshot-leftovers.ts';
 import { formatSnapshotRemovalCommands } from '../rollback/snapshot-repair.ts';
+import { isGuestStopped } from '../steps/guest-jobs.ts';
 import type { CopyTracker } from './copy-tracker.ts';
 import { waitForRunningSyncs } from '../../pve/migration/running-syncs.ts';
 
@@ -50,16 +51,19 @@ export const maxSyncWaitForDeletionMs = 10 * 60_000;
 /** A replication job that never succeeds refuses every deletion, so a refusal is reported at this age, or once there is a second snapshot. */
 const maxQuietRefusalAgeMs = 60 * 3_600_000;
 
-/** A guest that somebody else has locked, or whose replication still needs the snapshot, is left for the next run. */
+/**
+ * A guest that somebody else has locked, or whose replication still needs the snapshot, is left for the next run. So is a stopped one: after
+ * a rollback that did not finish, the snapshot may be the only copy of a disk.
+ */
 export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, target: HostedGuest): Promise<void> {
   const [{ context }, { hostShell, guest }, { name = '' }] = [tracker, target, copy];
   // An earlier process may have been interrupted during a deletion.
-  let job = await finishJob(target, context);
+  let job = await finishGuestJob(target, context);
   const before = await readLeftovers(target, name);
   let isSyncStuck = false;
   // Only a forced deletion removes a half-deleted snapshot, and that can leave data behind.
   if (before.leftovers.kind === 'none') {
-    if (before.isLocked) return;
+    if (before.isLocked || (await isGuestStopped(hostShell, guest))) return;
     const { name: node } = hostShell.host;
     const waited = await waitForRunningSyncs(
       [{ vmid: guest.vmid, node }],
@@ -68,13 +72,13 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
     );
     isSyncStuck = waited === 'timed-out';
     await tracker.record(copy, 'deleting');
-    job = await finishJob(target, context, deleteSnapshotArgv(guest, name));
+    job = await finishGuestJob(target, context, deleteSnapshotArgv(guest, name));
   }
   const names = await runQuery(hostShell, guestSnapshotsQuery(guest));
   if (!names.includes(name)) return tracker.record(copy, 'gone');
   const hasTried = context.state().copyChecks?.some((check) => check.copy.name === name && check.copy.state === 'deleting') === true;
   if (hasTried && (await readLeftovers(target, name)).leftovers.kind === 'repairable')
-    await finishJob(target, context, repairSnapshotArgv(guest, name, 'unlock'));
+    await finishGuestJob(target, context, repairSnapshotArgv(guest, name, 'unlock'));
   const { leftovers, isLocked } = await readLeftovers(target, name);
   const log = job.kind === 'failed' ? job.log : '';
   const isOnlySnapshot = names.filter(isProxrollSnapshot).length === 1;
@@ -99,7 +103,7 @@ async function readLeftovers(
 }
 
 /** Starts the guest's job if `argv` is given, and waits for its end. A unit finishes even if proxroll is interrupted. */
-async function finishJob({ hostShell, guest }: HostedGuest, context: RunContext, argv?: Argv): Promise<SystemdJobState> {
+export async function finishGuestJob({ hostShell, guest }: HostedGuest, context: RunContext, argv?: Argv): Promise<SystemdJobState> {
   const unit = guestOperationUnitName(guest.vmid, context.state().run, 0);
   if (argv !== undefined) await startSystemdJob(hostShell, unit, argv);
   const onTimeout = (): never => {
@@ -107,7 +111,7 @@ async function finishJob({ hostShell, guest }: HostedGuest, context: RunContext,
   };
   const poll = async (): Promise<PollResult<SystemdJobState>> => {
     const value = await readSystemdJobState(hostShell, unit);
-    return value.kind === 'working' ? { waitingFor: 'a snapshot to be deleted', onTimeout } : { value };
+    return value.kind === 'working' ? { waitingFor: 'a snapshot operation to finish', onTimeout } : { value };
   };
   const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
   const job = await waitUntil({ purpose: 'completion', timeoutMs, pollMs: 2000, poll }, context);

@@ -2,8 +2,8 @@
 import { isRolledBackToSnapshot } from '../../../engine/machines/turn-progress.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
 import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
-import { formatDuration, formatUtcMinute, formatShortList } from '../../../model/text/format.ts';
-import { getHaServiceId, getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatDuration, formatUtcMinute } from '../../../model/text/format.ts';
+import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
@@ -20,7 +20,13 @@ import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
 import { getListRecordedBeforePatching, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
 import { findLastLockWait } from '../steps/guest-lock.ts';
-import { hasExternalSnapshots, listRollbackBlockers, type ZfsSnapshot } from '../../../gates/zfs-rollback.ts';
+import {
+  describeLostSnapshots,
+  describeRollbackPreconditions,
+  listRollbackPreparations,
+  readManualRollbackFacts,
+  type ManualRollbackFacts,
+} from './manual-rollback.ts';
 
 /**
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
@@ -122,8 +128,8 @@ export function createRollbackRefusal(
  * Describes the snapshot that is kept after patching a guest has failed. The text gives the snapshot's time and the commands for rolling
  * back to it and for deleting it.
  */
-export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext, zfs: readonly ZfsSnapshot[] = []): readonly string[] {
-  const name = getRollbackSnapshotName(step, context) ?? findSnapshotOfEarlierRun(step, context);
+export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext, facts: ManualRollbackFacts = {}): readonly string[] {
+  const name = findKeptSnapshot(step, context);
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
@@ -141,7 +147,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   if (isRolledBackToSnapshot(step, context.state()))
     return [`snapshot ${name} was kept; when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
   const commands = [
-    ...listZfsPreparations(guest, name, zfs),
+    ...listRollbackPreparations(guest, name, facts),
     `${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`,
     `${getGuestCliTool(guest.kind)} start ${guest.vmid}`,
   ];
@@ -149,24 +155,19 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [
-    `snapshot ${name} was kept${describeAge(step, name, context)}; to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, zfs)}, run ${back}`,
+    `snapshot ${name} was kept${describeAge(step, name, context)}${describeRollbackPreconditions(name, facts)}; to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, facts)}, run ${back}`,
     `to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}`,
   ];
 }
 
-/** Another tool will have taken further snapshots by the time somebody reads the commands, so they cannot name each one. */
-function listZfsPreparations(guest: Pick<GuestFacts, 'kind' | 'vmid'>, name: string, zfs: readonly ZfsSnapshot[]): readonly string[] {
-  const configured = listRollbackBlockers(zfs, name).filter(({ isInConfig }) => isInConfig);
-  const deletions = [...new Set(configured.map((newer) => formatDeleteSnapshotCommand(guest, newer.name)))];
-  if (!hasExternalSnapshots(zfs)) return deletions;
-  const rollbacks = zfs.filter((snapshot) => snapshot.name === name).map(({ dataset }) => `zfs rollback -r ${dataset}@${name}`);
-  return [...deletions, `${getGuestCliTool(guest.kind)} stop ${guest.vmid}`, ...rollbacks];
+function findKeptSnapshot(step: MachineStep, context: RunContext): string | undefined {
+  return getRollbackSnapshotName(step, context) ?? findSnapshotOfEarlierRun(step, context);
 }
 
-function describeLostSnapshots(name: string, zfs: readonly ZfsSnapshot[]): string {
-  const newer = [...new Set(listRollbackBlockers(zfs, name).map((snapshot) => snapshot.name))];
-  if (newer.length === 0 && !hasExternalSnapshots(zfs)) return '';
-  return `, and destroy all newer ZFS snapshots of this guest${newer.length === 0 ? '' : ` (so far ${formatShortList(newer)})`}`;
+/** Like `describeKeptGuestSnapshot`, with what the guest's storages need for a rollback. */
+export async function readKeptSnapshotNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  const name = findKeptSnapshot(step, context);
+  return describeKeptGuestSnapshot(step, context, name === undefined ? {} : await readManualRollbackFacts(step, name, context));
 }
 
 /** A guest that fails at a restart which an earlier run has left may be broken by the upgrade of that run. */

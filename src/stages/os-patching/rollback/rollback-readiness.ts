@@ -1,15 +1,14 @@
-/** Finds out whether Proxmox VE would accept a rollback, and whether an outage makes it pointless, while the guest is still running. */
+/** Finds out whether a rollback can end, and whether an outage makes it pointless, while the guest is still running. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { formatShortList } from '../../../model/text/format.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../steps/guest-lock.ts';
 import { findSilentFileServer } from '../verification/file-servers.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from './snapshot-steps.ts';
-import { readZfsSnapshotsOfStep } from './zfs-volumes.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 
 /** A guest that is shut down later than this before its snapshot becomes too old would probably be stopped for nothing. */
 const shutdownMarginMs = 2 * 60_000;
@@ -37,8 +36,15 @@ async function assertRollbackPossible(step: MachineStep, context: RunContext): P
     const advice = 'once that server works, restart the guest; otherwise repair the guest, or roll it back manually';
     throw createRollbackRefusal(step, `its file server ${server} does not answer, which may explain the failure`, context, advice);
   }
-  const blockers = listRollbackBlockers(await readZfsSnapshotsOfStep(step, context), getRollbackSnapshotName(step, context) ?? '');
-  if (blockers.length === 0) return;
-  const names = formatShortList(blockers.map(({ dataset, name }) => `${dataset}@${name}`));
-  throw createRollbackRefusal(step, `a rollback would destroy newer ZFS snapshots: ${names}`, context);
+  await assertStoragesCanRollBack(step, context);
+}
+
+/** @throws PauseError, or a transient error while a storage cannot be read. */
+export async function assertStoragesCanRollBack(step: MachineStep, context: RunContext): Promise<void> {
+  const snapshot = getRollbackSnapshotName(step, context) ?? '';
+  const verdict = await assessRollbackOnStorages(await readGuestWithStorages(step.guest?.vmid, context), snapshot);
+  if (verdict.kind === 'possible') return;
+  if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
+  const advice = verdict.kind === 'not-ready' ? `repair the guest; or ${verdict.remedy}, and then roll it back manually` : undefined;
+  throw createRollbackRefusal(step, verdict.why, context, advice);
 }

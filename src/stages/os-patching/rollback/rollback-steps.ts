@@ -7,10 +7,15 @@ import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import {
+  createMachineStep,
+  createPauseOnTimeoutHandler,
+  formatInTime,
+  type MachineStepHandler,
+} from '../../../engine/steps/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { saveGuestLogs } from './save-logs.ts';
-import type { MachineUndoPlan } from '../../../engine/runtime.ts';
+import type { MachineFailure, MachineUndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
 import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../steps/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed, describeDiscardedWrites } from './rollback-facts.ts';
@@ -25,6 +30,8 @@ import { beginRound, createSession } from '../../pve/migration/session.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
 import { listObservedDamage } from './rollback-result.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { retryAfterLockRefusal } from '../steps/guest-lock.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
@@ -41,7 +48,7 @@ const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'
  */
 export function planGuestRollback(
   step: MachineStep,
-  { code, reason }: Pick<PauseError, 'code' | 'reason'>,
+  { code, reason, isHostFault = false }: MachineFailure,
   context: RunContext,
   handlers: Readonly<Record<'ha-off' | 'ha-on' | 'shut-down' | 'roll-back' | 'start' | 'prove' | 'drop-snapshot', MachineStepHandler>>,
 ): MachineUndoPlan | undefined {
@@ -58,7 +65,7 @@ export function planGuestRollback(
   if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))
     return { steps: [drop], undone: `the guest was not changed; next: ${reason.advice}` };
   const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', node);
-  const failure = { code, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
+  const failure = { code, isHostFault, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
   const isUnderHa = isGuestUnderHa(step, context);
   return {
@@ -117,6 +124,8 @@ export const rollBackGuestHandler = defineGuestJobStep(
       if (job.kind === 'working' || (hasBegun && job.kind !== 'absent')) return;
       await assertGuestOutsideHa(step, context);
       assertRollbackAllowed(step, context);
+      // The shutdown may have taken minutes. After a refusal the guest is started again.
+      await wrapQueryErrorAsStepNotStarted(assertStoragesCanRollBack(step, context));
       const name = getRollbackSnapshotName(step, context) ?? '';
       // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
       await recordUnfinishedRollback(step, name, context);
@@ -144,11 +153,10 @@ export const rollBackGuestHandler = defineGuestJobStep(
         }
       );
     },
-    onTimeout: createPauseOnTimeoutHandler(
-      'rejoin.deadline',
-      (node, inTime) => `the rollback of ${node} did not finish${inTime}`,
-      "check the guest's task log in Proxmox VE",
-    ),
+    onTimeout: ({ node }, evidence, advice = "check the guest's task log in Proxmox VE", limit) => ({
+      code: 'rejoin.deadline',
+      reason: { headline: `the rollback of ${node} did not finish${formatInTime(limit)}`, evidence, advice },
+    }),
   },
 );
 

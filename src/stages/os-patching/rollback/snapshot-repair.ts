@@ -11,10 +11,12 @@ import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRollbackCompletion } from '../../../model/run/temporary-change.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
-import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
+import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { guestSnapshotStateQuery, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { isGuestStopped, locateStepGuest, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
+import { listMissingDisks, recreateDisks } from './missing-disks.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
 
 declare module '../../../engine/per-run-state.ts' {
@@ -98,6 +100,11 @@ export async function recoverUnfinishedRollback(
     // Release 0.4.0 and older did not journal that a rollback had begun.
     await recordUnfinishedRollback(step, name, context);
   }
+  // A job that has failed without locking the guest has touched no disk.
+  const mayHaveTouchedDisks =
+    leftovers.kind !== 'none' || (job.kind !== 'failed' && findUnfinishedRollback(context.state(), guest.vmid) !== undefined);
+  const waiting = mayHaveTouchedDisks ? await prepareRepeatedRollback(step, tool, name, context) : undefined;
+  if (waiting !== undefined) return waiting;
   const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
   if (repair !== undefined || job.kind !== 'failed') return repair;
   await closeRefusedRollback(step, context);
@@ -109,6 +116,51 @@ export async function recoverUnfinishedRollback(
     evidence: job.cause,
     advice: `fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
   });
+}
+
+/** A pool is rarely repaired within seconds, and each query of it starts several programs. */
+const storagePollMs = 15_000;
+
+/**
+ * Recreates the disks that an earlier attempt has removed. A further attempt would remove the next one, so it waits for the storages too.
+ *
+ * @returns `undefined` if the rollback may be repeated.
+ */
+async function prepareRepeatedRollback(
+  step: MachineStep,
+  { hostShell, guest }: GuestJobTargetAndState,
+  name: string,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  const current = await readGuestWithStorages(guest.vmid, context);
+  const missing = await listMissingDisks(current.storages, name);
+  const isNews = await recordMissingDisks(step, name, missing, context);
+  const verdict = await assessRollbackOnStorages(current, name);
+  if (verdict.kind !== 'possible') {
+    const completion = formatRollbackCompletion({ ...buildStoppedChange(locateStepGuest(step, context)), missingDisks: missing }, name);
+    const advice = `${verdict.kind === 'not-ready' ? verdict.remedy : 'fix the cause'}; then ${completion}`;
+    if (missing.length === 0) return { yes: false, evidence: verdict.why, advice, afterMs: storagePollMs };
+    const evidence = `${missing.join(', ')} exists only as snapshot ${name}, and cannot be recreated while ${verdict.why}`;
+    const adviceForDisks = `do not delete that snapshot; ${advice}; without these commands, the next run does the same`;
+    if (isNews) await context.record({ type: 'warned', subject: step.node, headline: evidence, advice, isWait: true });
+    return { yes: false, evidence, advice: adviceForDisks, afterMs: storagePollMs };
+  }
+  if (missing.length === 0) return undefined;
+  await recreateDisks(step.node, missing, name, hostShell, context);
+  await recordMissingDisks(step, name, [], context);
+  // The last attempt may have failed only for the missing disk.
+  context.perRun.stepsWithSnapshotRepair?.delete(step.id);
+  return undefined;
+}
+
+/** Returns true if the journal had other disks. */
+async function recordMissingDisks(step: MachineStep, rollbackTo: string, disks: readonly string[], context: RunContext): Promise<boolean> {
+  const change = buildStoppedChange(locateStepGuest(step, context));
+  const known = findGuestChange(context.state(), change.vmid);
+  const journaled = known?.kind === 'guest-stopped' ? (known.missingDisks ?? []) : [];
+  if (journaled.join() === disks.join()) return false;
+  await context.record({ type: 'change.made', change: { ...change, rollbackTo, ...(disks.length === 0 ? {} : { missingDisks: disks }) } });
+  return true;
 }
 
 /** Proxmox VE locks the guest before it touches a disk. After any attempt but the first, somebody may have removed that lock. */

@@ -1,75 +1,64 @@
-/**
- * Reads what ZFS knows about a guest's volumes. These facts only predict a refusal, so a volume that cannot be read is left out: the
- * operation is then tried, and Proxmox VE refuses it without harm.
- */
-import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
+/** Reads what ZFS knows about a guest's volumes. */
 import { tryQuery, type Query } from '../../../clients/core/query.ts';
-import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-config.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { type ZfsSnapshot, hasExternalSnapshots } from '../../../gates/zfs-rollback.ts';
-import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';
+import { listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import { formatZfsSnapshot, type ZfsSnapshot } from '../../../model/guests/zfs-snapshot.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
-import { guestSnapshotsQuery, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
-import { zfsSnapshotsQuery, zfsUsedReservationQuery } from '../clients/zfs.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { isProxrollSnapshot } from '../clients/guest-snapshots.ts';
+import { zfsHoldsQuery, zfsSnapshotsQuery, zfsUsedReservationQuery } from '../clients/zfs.ts';
+import { getVolumeName, readPoolName, type GuestStorage } from '../pools/read-pools.ts';
 
-type Shell = HostShell['shell'];
-
-async function queryDatasets<T>(
-  { config, node }: GuestFacts,
-  { storages, nodes, ownNode }: ClusterState,
-  shell: Shell,
-  buildQuery: (dataset: string) => Query<T>,
-  onlyStorage?: string,
-): Promise<readonly T[]> {
-  const rows = valueOrDefault(storages, []).filter(({ plugin, storage }) => plugin === 'zfspool' && (onlyStorage ?? storage) === storage);
-  const volumes = (config.known ? config.value.volumes : []).filter(
-    (volume) => isVolumeInSnapshots(volume) && rows.some(({ storage }) => storage === volume.storage),
-  );
-  if (volumes.length === 0) return [];
-  const files = await tryQuery({ shell, host: { name: ownNode, own: true } }, clusterConfigQuery);
-  const host = buildNodeConnectionTarget(nodes.find(({ name }) => name === node) ?? { name: node }, ownNode);
+async function queryDatasets<T>(storage: GuestStorage, buildQuery: (dataset: string) => Query<T>): Promise<QueryResult<readonly T[]>> {
+  if (storage.row?.plugin !== 'zfspool') return knownValue([]);
+  const parent = await readPoolName(storage, 'zfsPools');
+  if (!parent.known) return parent;
   const answers: T[] = [];
-  for (const { storage, volume } of volumes) {
-    const parent = valueOrDefault(files, undefined)?.zfsPools.find((pool) => pool.storage === storage)?.name;
-    if (parent === undefined) continue;
-    // The volume ID of a linked clone has its base before a slash.
-    const answer = await tryQuery({ shell, host }, buildQuery(`${parent}/${volume.split(/[:/]/).at(-1)}`));
-    if (answer.known) answers.push(answer.value);
+  for (const volume of storage.volumes) {
+    const answer = await tryQuery(storage.hostShell, buildQuery(`${parent.value}/${getVolumeName(volume)}`));
+    if (!answer.known) return answer;
+    answers.push(answer.value);
   }
-  return answers;
+  return knownValue(answers);
 }
 
-export async function readZfsSnapshots(guest: GuestFacts, cluster: ClusterState, shell: Shell): Promise<readonly ZfsSnapshot[]> {
+export async function readZfsSnapshotsOnStorage(guest: GuestFacts, storage: GuestStorage): Promise<QueryResult<readonly ZfsSnapshot[]>> {
   const configured = valueOrDefault(guest.config, undefined)?.snapshots ?? [];
-  const snapshots = (await queryDatasets(guest, cluster, shell, zfsSnapshotsQuery)).flat();
-  return snapshots.map((snapshot) => ({
-    ...snapshot,
-    isInConfig: configured.includes(snapshot.name) || isProxrollSnapshot(snapshot.name),
-  }));
+  return mapQueryResult(await queryDatasets(storage, zfsSnapshotsQuery), (lists) =>
+    lists
+      .flat()
+      .map((one) => ({ ...one, isInConfig: one.isBookmark !== true && (configured.includes(one.name) || isProxrollSnapshot(one.name)) })),
+  );
 }
 
-/** The guest may have moved, or got another snapshot, since the run has read the cluster. */
-export async function readZfsSnapshotsOfStep(step: MachineStep, context: RunContext): Promise<readonly ZfsSnapshot[]> {
-  const [cluster, { shell }] = [context.getClusterState(), context.runtime.ports];
-  const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
-  const host = guest && context.hosts.get(step.node).through?.node;
-  if (guest === undefined || host === undefined) return [];
-  const snapshots = await readZfsSnapshots({ ...guest, node: host.name }, cluster, shell);
-  if (!hasExternalSnapshots(snapshots)) return snapshots;
-  const configured = valueOrDefault(await tryQuery({ shell, host }, guestSnapshotsQuery(guest)), undefined);
-  return snapshots.map((snapshot) => ({ ...snapshot, isInConfig: configured?.includes(snapshot.name) ?? snapshot.isInConfig }));
+/** This only words a plan or advice, so a storage that cannot be read is left out. */
+export async function readZfsSnapshots(guest: GuestFacts, storages: readonly GuestStorage[]): Promise<readonly ZfsSnapshot[]> {
+  const lists = await Promise.all(storages.map((storage) => readZfsSnapshotsOnStorage(guest, storage)));
+  return lists.flatMap((list) => valueOrDefault(list, []));
 }
 
-/** Returns the space that a snapshot of the guest takes at once. Proxmox VE reserves space only for the disks of VMs. */
-export async function readUsedReservationBytes(
+/** Adds the tags of the holds that are in the way of a rollback by hand. */
+export async function readZfsSnapshotsWithHolds(
   guest: GuestFacts,
-  cluster: ClusterState,
-  shell: Shell,
-  onlyStorage?: string,
-): Promise<number> {
-  if (guest.kind !== 'qemu') return 0;
-  return (await queryDatasets(guest, cluster, shell, zfsUsedReservationQuery, onlyStorage)).reduce((sum, bytes) => sum + bytes, 0);
+  storages: readonly GuestStorage[],
+  target: string,
+): Promise<readonly ZfsSnapshot[]> {
+  const [snapshots, hostShell] = [await readZfsSnapshots(guest, storages), storages[0]?.hostShell];
+  const held = listRollbackBlockers(snapshots, target).filter(({ isHeld }) => isHeld === true);
+  const addHolds = async (snapshot: ZfsSnapshot): Promise<ZfsSnapshot> =>
+    hostShell === undefined || !held.includes(snapshot)
+      ? snapshot
+      : { ...snapshot, holds: valueOrDefault(await tryQuery(hostShell, zfsHoldsQuery(formatZfsSnapshot(snapshot))), []) };
+  return Promise.all(snapshots.map(addHolds));
+}
+
+/** Returns what the guest's thick zvols have written since their last snapshot. Proxmox VE reserves space only for the disks of VMs. */
+export async function readUsedReservationOnStorage({ kind }: GuestFacts, storage: GuestStorage): Promise<QueryResult<number>> {
+  if (kind !== 'qemu') return knownValue(0);
+  return mapQueryResult(await queryDatasets(storage, zfsUsedReservationQuery), (sizes) => sizes.reduce((sum, bytes) => sum + bytes, 0));
+}
+
+/** Returns the space that a snapshot takes at once. A storage that cannot be read is left out, because ZFS refuses a snapshot without harm. */
+export async function readUsedReservationBytes(guest: GuestFacts, storages: readonly GuestStorage[]): Promise<number> {
+  const sizes = await Promise.all(storages.map((storage) => readUsedReservationOnStorage(guest, storage)));
+  return sizes.reduce((sum, bytes) => sum + valueOrDefault(bytes, 0), 0);
 }

@@ -6,7 +6,7 @@ import { createHealthComparisonStepHandlers } from '../verification/baseline.ts'
 import type { StageSpecificHealthChecks } from '../verification/read-baseline.ts';
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
 import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachinePackageListsHandler, upgradeMachineHandler } from './apt.ts';
-import { withPoolCheck } from '../pool-check.ts';
+import { withPoolCheck } from '../pools/pool-check.ts';
 import { restartMachineHandler } from './restart.ts';
 import { runUpdateCommandHandler } from './update-command.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';

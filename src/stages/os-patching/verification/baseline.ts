@@ -2,6 +2,8 @@
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { assessMachineDowntime } from '../../../gates/disruption.ts';
+import type { PoolFault } from '../../../gates/pool-fault.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatShortList, pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
@@ -19,7 +21,8 @@ import { observeStartup } from './observe-machine.ts';
 import { stableForMs } from './settling.ts';
 import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from './verdict.ts';
 import { mayOfferSameService } from '../../../gates/machine-health/ports.ts';
-import { listTurnSteps } from '../../../engine/machines/turn-progress.ts';
+import { readPoolFaultOfStep } from '../pools/host-fault.ts';
+import { isStepOfKind, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import { findDoubt } from '../../../engine/machines/remaining-work.ts';
 import { formatDoubtAdvice } from '../../../model/records/open-problems.ts';
 import { getVerificationProgress } from './progress.ts';
@@ -110,13 +113,37 @@ async function rejectUpdateIfTakenBack(step: MachineStep, context: RunContext): 
 }
 
 const recordDoubt: OnDifference = async (step, { evidence }, context) => {
-  const { node, guest } = step;
-  await rejectUpdateIfTakenBack(step, context);
-  const headline = `it may not work as it did before: ${evidence.join('; ')}`;
-  if (findDoubt(node, context.state()) === undefined)
-    await context.record({ type: 'warned', subject: node, headline, advice: formatDoubtAdvice(`${guest?.vmid ?? node}`), isDoubt: true });
+  if (!(await recordDoubtIfPoolHasFault(step, context))) {
+    await rejectUpdateIfTakenBack(step, context);
+    await recordDoubtOnce(step, `it may not work as it did before: ${evidence.join('; ')}`, undefined, context);
+  }
   return { yes: true, detail: 'doubtful' };
 };
+
+/** Services keep running on a disk that refuses writes, so a guest on such a storage keeps its copy whatever the comparison says. */
+async function recordDoubtIfPoolHasFault(step: MachineStep, context: RunContext): Promise<boolean> {
+  const fault = await readPoolFaultOfStep(step, context);
+  if (fault !== undefined) await recordDoubtOnce(step, `it may have lost writes, because ${fault.why}`, fault, context);
+  return fault !== undefined;
+}
+
+async function recordDoubtOnce(
+  { node, guest }: MachineStep,
+  headline: string,
+  fault: PoolFault | undefined,
+  context: RunContext,
+): Promise<void> {
+  const advice = `${fault === undefined ? '' : `${fault.remedy}; then `}${formatDoubtAdvice(`${guest?.vmid ?? node}`)}`;
+  if (findDoubt(node, context.state()) === undefined)
+    await context.record({
+      type: 'warned',
+      subject: node,
+      headline,
+      advice,
+      isDoubt: true,
+      ...omitUndefined({ faultyPool: fault?.faultyPool }),
+    });
+}
 
 /** `check.blocked` does not blame the update, so it causes no rollback. */
 const failTurn: OnDifference = async (step, verdict, context) => {
@@ -201,6 +228,7 @@ async function probeHealth(
     case 'broken':
       return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, verdict, context);
     case 'healthy':
+      if (isStepOfKind(step, 'prove')) await recordDoubtIfPoolHasFault(step, context);
       await warnOfEarlierDamage(step, observation, context);
       await warnOfNotAutostarted(step, comparison.notAutostarted, context);
       return { yes: true, watchedMs: Math.round(atMs - verdict.settling.sinceMs - stableForMs) };

@@ -6,7 +6,7 @@
  */
 import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
-import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';
+import type { StoppedGuestChange } from '../../../model/run/temporary-change.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { closeChange, end, identifyGuest, recordChange, type FailedJob, type GuestAction, type GuestDecision } from './actions.ts';
@@ -73,7 +73,7 @@ function isRestartUnderWay(guest: NamedGuest, sinceMs: number, situation: Situat
   return job.kind === 'succeeded' ? !isStopped(guest, situation) : job.kind !== 'absent';
 }
 
-export function buildStoppedChange(guest: NamedGuest): Extract<TemporaryGuestChange, { kind: 'guest-stopped' }> {
+export function buildStoppedChange(guest: NamedGuest): StoppedGuestChange {
   return { kind: 'guest-stopped', ...identifyGuest(guest, guest.node) };
 }
 

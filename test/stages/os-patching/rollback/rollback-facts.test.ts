@@ -156,7 +156,7 @@ test('says which ZFS snapshots a manual rollback destroys, and how', async () =>
   const describe = (...names: readonly string[]): string => {
     const zfs = names.map((name) => ({ dataset: 'tank/disk', name, isInConfig: name !== 'auto' }));
     return (
-      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, zfs)[0]?.replace(
+      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, { zfs })[0]?.replace(
         /.*snapshots of this guest|; qm rollback.*/g,
         '',
       ) ?? ''

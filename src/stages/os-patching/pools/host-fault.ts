@@ -1,0 +1,48 @@
+/** Finds the guests whose storage is full or unhealthy. They are not patched, and what goes wrong in them is not held against an update. */
+import type { Config } from '../../../config/schema.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { findPoolFault, minPoolFreeBytes, type PoolFault } from '../../../gates/pool-fault.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { listGuestDiskStorages } from '../../../model/cluster/mounts.ts';
+import { indexStoragesByNode } from '../../../model/guests/disks.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
+import { mib } from '../../../model/text/format.ts';
+import type { MachinePatchSelection } from '../machine.ts';
+import { findGuest, getBroadcastCondition, listGuestStorages, readCurrentCluster, readPoolState } from './read-pools.ts';
+
+/** @throws UnreadableStateError */
+export async function readPoolFaultOfStep(step: MachineStep, context: RunContext): Promise<PoolFault | undefined> {
+  if (step.guest === undefined) return undefined;
+  const cluster = await readCurrentCluster(context);
+  const guest = findGuest(cluster, step.guest.vmid);
+  // A node that is down reports all of its storages as offline, but they are not the cause.
+  if (guest?.status.known !== true) return undefined;
+  const fault = findPoolFault(await Promise.all(listGuestStorages(guest, cluster, context.runtime.ports.shell).map(readPoolState)));
+  // QEMU pauses a VM whose write finds no space.
+  return fault && guest.kind === 'qemu' ? { ...fault, remedy: `${fault.remedy}; if the VM is paused: qm resume ${guest.vmid}` } : fault;
+}
+
+/** Judges by what the guest's node has last reported. A `limits.pool_free_mib` of 0 turns this check off too. */
+export function findFullPool(guest: GuestFacts | undefined, { limits }: Config, cluster: ClusterState): PoolFault | undefined {
+  if (guest === undefined) return undefined;
+  const rows = indexStoragesByNode(valueOrDefault(cluster.storages, []));
+  const pools = listGuestDiskStorages(guest).flatMap((storage) => {
+    const row = rows.get(`${guest.node}/${storage}`);
+    return row?.available === true ? { node: guest.node, storage, condition: knownValue(getBroadcastCondition(row)) } : [];
+  });
+  return findPoolFault(pools, Math.min(minPoolFreeBytes, limits.pool_free_mib * mib));
+}
+
+/** Such a guest is skipped before its package lists are refreshed, because even that write can turn its file system read-only. */
+export function skipGuestsOnFullPools(selection: MachinePatchSelection, config: Config, cluster: ClusterState): MachinePatchSelection {
+  const judged = selection.machines.map((machine) => ({ machine, fault: findFullPool(machine.guest, config, cluster) }));
+  return {
+    machines: judged.flatMap(({ machine, fault }) => (fault === undefined ? machine : [])),
+    skippedMachines: [
+      ...selection.skippedMachines,
+      ...judged.flatMap(({ machine, fault }) => (fault === undefined ? [] : { subject: machine.title, ...fault })),
+    ],
+  };
+}

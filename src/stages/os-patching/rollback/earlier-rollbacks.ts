@@ -1,0 +1,74 @@
+/**
+ * Completes a rollback that an earlier run had to give up while one of the guest's disks was missing. A guest cannot start without that disk,
+ * so it has not run since, and the rollback discards nothing more.
+ */
+import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
+import { readRun } from '../../../engine/journal/stored-runs.ts';
+import { isPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
+import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
+import { repairSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { finishGuestJob } from '../copies/own-snapshots.ts';
+import { getNodeHoldSkipReason } from '../node-hold.ts';
+import { listMissingDisks, recreateDisks } from './missing-disks.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
+
+/** Covers the guests that the run has selected, and has skipped because they are stopped. */
+export async function completeEarlierRollbacks(context: RunContext): Promise<void> {
+  const skipped =
+    context.state().plan?.skippedMachines.filter(({ isOnHold, isReserved }) => isOnHold !== true && isReserved !== true) ?? [];
+  const cluster = context.getClusterState();
+  for (const guest of valueOrDefault(cluster.guests, [])) {
+    const title = formatGuestTitle(guest);
+    if (valueOrDefault(guest.status, undefined)?.kind !== 'stopped' || skipped.every(({ subject }) => subject !== title)) continue;
+    if (getNodeHoldSkipReason(guest, cluster) !== undefined) continue;
+    const error = await catchTransientError(() => completeRollback(guest, title, context));
+    if (error !== undefined) {
+      const headline = `its unfinished rollback was not completed: ${error.message}`;
+      await context.record({ type: 'warned', subject: title, headline, advice: 'the next run tries again' });
+    }
+  }
+}
+
+async function completeRollback(guest: GuestFacts, title: string, context: RunContext): Promise<void> {
+  const { snapshot, changes = [] } = (await findEarlierRollback(guest, title, context)) ?? {};
+  if (snapshot === undefined || context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
+  const current = await readGuestWithStorages(guest.vmid, context);
+  if ((current.guest.lock ?? 'rollback') !== 'rollback') return;
+  const missing = await listMissingDisks(current.storages, snapshot);
+  if (missing.length === 0 || (await assessRollbackOnStorages(current, snapshot)).kind !== 'possible') return;
+  const hostShell = getHostShell(context, current.guest.node);
+  await recreateDisks(title, missing, snapshot, hostShell, context);
+  const job = await finishGuestJob({ hostShell, guest }, context, repairSnapshotArgv(guest, snapshot, 'roll-back-and-start'));
+  if (job.kind === 'succeeded') return handBackToHa(title, changes, context);
+  const headline = `its rollback has failed again${job.kind === 'failed' ? `: ${job.cause}` : ''}`;
+  await context.record({ type: 'warned', subject: title, headline, advice: "check the guest's task log in Proxmox VE" });
+}
+
+/** The journal of a run is kept for as long as the damage that it has left is open. */
+async function findEarlierRollback(
+  { vmid }: GuestFacts,
+  title: string,
+  context: RunContext,
+): Promise<{ readonly snapshot: string; readonly changes: readonly TemporaryChange[] } | undefined> {
+  const turn = listUnpassedTurns(await readRecordBeforeRun(title, context)).at(-1);
+  const stored = turn && (await readRun(context.runtime.ports.store, turn.run));
+  if (stored?.readable !== true) return undefined;
+  const snapshot = findUnfinishedRollback(stored.state, vmid);
+  return snapshot === undefined ? undefined : { snapshot, changes: stored.state.temporaryChanges };
+}
+
+/** The earlier run has kept the guest outside HA. Any state but `ignored` is the administrator's choice. */
+async function handBackToHa(title: string, changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
+  const change = changes.find((one) => one.kind === 'ha-ignored' && one.node === title);
+  if (change?.kind !== 'ha-ignored') return;
+  const { resources } = await readHaState(getLocalShell(context));
+  if (resources.some(({ sid, requested }) => sid === change.sid && requested === 'ignored'))
+    await requestHaServiceStateChange(getLocalShell(context), change.sid, change.requested ?? 'started');
+}

@@ -1,0 +1,67 @@
+/** Says what the administrator must do before `qm rollback` or `pct rollback` can work, and can end. */
+import type { RunContext } from '../../../engine/run-context.ts';
+import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
+import type { RollbackStorageVerdict } from '../../../gates/rollback-storage.ts';
+import { hasExternalSnapshots, listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import { formatZfsSnapshot, isZfsSnapshotNamed, type ZfsSnapshot } from '../../../model/guests/zfs-snapshot.ts';
+import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { formatDeleteSnapshotCommand } from './snapshot-steps.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
+import { readZfsSnapshotsWithHolds } from './zfs-volumes.ts';
+
+export interface ManualRollbackFacts {
+  readonly storages?: RollbackStorageVerdict;
+  readonly zfs?: readonly ZfsSnapshot[];
+}
+
+/** What cannot be read is left out, because the administrator needs the commands all the same. */
+export async function readManualRollbackFacts(step: MachineStep, snapshot: string, context: RunContext): Promise<ManualRollbackFacts> {
+  let facts: ManualRollbackFacts = {};
+  await catchTransientError(async () => {
+    const current = await readGuestWithStorages(step.guest?.vmid, context);
+    const [storages, zfs] = await Promise.all([
+      assessRollbackOnStorages(current, snapshot),
+      readZfsSnapshotsWithHolds(current.guest, current.storages, snapshot),
+    ]);
+    facts = { storages, zfs };
+  });
+  return facts;
+}
+
+export function describeRollbackPreconditions(snapshot: string, { storages, zfs = [] }: ManualRollbackFacts): string {
+  const blockers = listRollbackBlockers(zfs, snapshot);
+  const clones = blockers.flatMap((newer) => newer.clones ?? []);
+  const held = blockers.filter(({ isHeld, holds = [] }) => isHeld === true && holds.length === 0).map(formatZfsSnapshot);
+  return [
+    ...(storages?.kind === 'not-ready' ? [`a rollback cannot finish, and may remove a disk, while ${storages.why}`] : []),
+    ...(storages?.kind === 'newer-snapshots' && blockers.length === 0 ? ['a rollback needs its newer snapshots to be deleted first'] : []),
+    ...(clones.length === 0 ? [] : [`a rollback needs these clones of newer snapshots to be destroyed first: ${formatShortList(clones)}`]),
+    ...(held.length === 0 ? [] : [`a rollback needs the holds on ${formatShortList(held)} to be released first`]),
+  ]
+    .map((text) => `; ${text}`)
+    .join('');
+}
+
+/** Another tool will have taken further snapshots by the time somebody reads the commands, so they cannot name each one. */
+export function listRollbackPreparations(
+  guest: Pick<GuestFacts, 'kind' | 'vmid'>,
+  snapshot: string,
+  { zfs = [] }: ManualRollbackFacts,
+): readonly string[] {
+  const blockers = listRollbackBlockers(zfs, snapshot);
+  const releases = blockers.flatMap((newer) => newer.holds?.map((tag) => `zfs release ${tag} ${formatZfsSnapshot(newer)}`) ?? []);
+  const deletions = new Set(blockers.flatMap(({ isInConfig, name }) => (isInConfig ? formatDeleteSnapshotCommand(guest, name) : [])));
+  if (!hasExternalSnapshots(zfs)) return [...releases, ...deletions];
+  const rollbacks = zfs.filter((one) => isZfsSnapshotNamed(one, snapshot)).map((one) => `zfs rollback -r ${formatZfsSnapshot(one)}`);
+  return [...releases, ...deletions, `${getGuestCliTool(guest.kind)} stop ${guest.vmid}`, ...rollbacks];
+}
+
+export function describeLostSnapshots(snapshot: string, { zfs = [] }: ManualRollbackFacts): string {
+  const blockers = listRollbackBlockers(zfs, snapshot);
+  if (blockers.length === 0 && !hasExternalSnapshots(zfs)) return '';
+  const what = blockers.some(({ isBookmark }) => isBookmark === true) ? 'snapshots and bookmarks' : 'snapshots';
+  const names = [...new Set(blockers.map(({ name }) => name))];
+  return `, and destroy all newer ZFS ${what} of this guest${names.length === 0 ? '' : ` (so far ${formatShortList(names)})`}`;
+}
