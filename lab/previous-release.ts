@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-export const previousRelease = { version: '0.7.0', commit: 'cf805d2ecc092c4ba16b25fbdd78e4cf2da62e6a' };
+export const previousRelease = { version: '0.8.0', commit: 'b5915b3cb1f91b18e9a4ea305fa1b536649e8c9d' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 

@@ -44,8 +44,7 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
   };
   try {
     await verifyUpgrade(node, newer.deb, expect);
-    expect('a downgrade warns of the unfinished run', await node.install(previousDeb), /is not finished, and release \S+ will refuse it/);
-    expect('the previous release refuses that run', await node.type('proxroll resume --now'), /has version 3/);
+    await verifyDowngrade(node, previousDeb, expect);
     await node.install(newer.deb);
     await verifyOverrun(node, expect);
     await verifyVancouver(node, expect);
@@ -79,6 +78,13 @@ async function verifyUpgrade(node: CalendarNode, deb: string, expect: Expect): P
     await node.takeRunEvents(),
     /^light began, light paused, light resumed, light finished, monthly began, monthly paused$/,
   );
+}
+
+/** The previous release refuses an unfinished run only if the journal's version has been raised since, and the downgrade must say so. */
+async function verifyDowngrade(node: CalendarNode, previousDeb: string, expect: Expect): Promise<void> {
+  if (/is not finished, and release \S+ will refuse it/.test(await node.install(previousDeb)))
+    expect('the previous release refuses the run that a downgrade warns of', await node.type('proxroll resume --now'), /has version \d/);
+  else expect('the previous release reads the run that no downgrade warns of', await node.type('proxroll status'), /next window, on Sun/);
 }
 
 async function verifyOverrun(node: CalendarNode, expect: Expect): Promise<void> {
