@@ -15,7 +15,7 @@ import { createVerdict } from '../../verification/verdict.ts';
 import { attachSimulatedCluster } from '../../cluster/simulated-cluster.ts';
 import { runThroughGuestAgent } from './agents.ts';
 import { EmulatedVm, prepareEmulatedVmDisk, publishNewerGuestAgent } from './emulated.ts';
-import { prepareFedoraLikeFileSystem, upgradedRpmPackages, publishRpmUpgradeScript } from './fedora.ts';
+import { prepareFedoraLikeFileSystem, expectedRpmPackages, publishRpmUpgradeScript } from './fedora.ts';
 import { routeGuestExecCommands, mirrorGuestPowerState, buildMachineLayers, createGuestSystem } from './systems.ts';
 import type { LabRun } from '../../isolation/lab-run.ts';
 import type { Suite } from '../../suite.ts';
@@ -62,6 +62,7 @@ export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): P
   await cluster.ssh.run(fedora.address, publishRpmUpgradeScript);
   await runAsOperatorOrThrow(cluster, 'proxroll guests');
   const ended = await runServiceToEnd(cluster);
+  const rpmPackages = (await cluster.ssh.run(fedora.address, `rpm -q ${Object.keys(expectedRpmPackages).join(' ')}`)).trim();
   const verdicts = [
     createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
     createVerdict(
@@ -73,8 +74,8 @@ export async function proveSystems(labRun: LabRun, deb: string, suite: Suite): P
       (await runInVm('dpkg --audit; apt-get -s dist-upgrade | grep ^Inst')).split('\n').filter((line) => line !== ''),
     ),
     createVerdict(
-      'dnf installed the updates from its repository',
-      (await cluster.ssh.run(fedora.address, 'rpm -q glibc tiny-tool')).trim() === upgradedRpmPackages.join('\n') ? [] : ['it has not'],
+      'dnf installed its updates, and kept to a version lock and a priority',
+      rpmPackages === Object.values(expectedRpmPackages).join('\n') ? [] : [rpmPackages],
     ),
     createVerdict(
       'its container was restarted once, for its C library',
