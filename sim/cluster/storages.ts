@@ -25,7 +25,7 @@ export interface SimStorage {
 
 /** The state of a storage on one node, or of a shared one. */
 export interface SimPoolState {
-  /** A thin pool's metadata has become read-only, or a ZFS pool is suspended. */
+  /** A thin pool's metadata is full and has become read-only, or a ZFS pool is suspended. */
   isUnhealthy: boolean;
   /** Only a thin pool has metadata. */
   metadataPercent: number;

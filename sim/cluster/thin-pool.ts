@@ -20,7 +20,8 @@ export function formatThinSnapshotName(volume: string, snapshot: string): string
 /** @param freedBytes Gives the status that the pool would have with this much less data. */
 export function getThinPoolStatus(storages: SimStorages, id: string, node: SimNode, freedBytes = 0): ThinPoolStatus {
   const { totalBytes, usedBytes } = storages.getUsage(id, node);
-  const { metadataPercent, isUnhealthy } = storages.getPool(id, node);
+  const { isUnhealthy, metadataPercent: usualPercent } = storages.getPool(id, node);
+  const metadataPercent = isUnhealthy ? 100 : usualPercent;
   const dataPercent = (100 * (usedBytes - freedBytes)) / totalBytes;
   const health = isUnhealthy ? 'metadata_read_only' : dataPercent >= 100 ? 'out_of_data' : '';
   return { totalBytes, dataPercent, metadataBytes: (node.spec.thinMetadataMib?.[id] ?? 1024) * MiB, metadataPercent, health };

@@ -37,18 +37,27 @@ export function simulateLvcreate(process: SimProcess): number {
   return 0;
 }
 
+/** In a pool with read-only metadata, the command fails but the volume is gone all the same. */
 export function simulateLvremove(process: SimProcess): number {
   const { argv, world, node } = process;
   const path = argv.at(-1) ?? '';
   const found = findLogicalVolume(process, path);
   if (found === undefined) return process.fail(5, `  Failed to find logical volume "${path}"`);
   const { volume, guest, snapshot, storage } = found;
-  if (world.storages.getPool(storage, node).isUnhealthy) return process.fail(5, `  Failed to update pool ${volumeGroup}/${storage}.`);
-  process.out(`  Logical volume "${path.slice(volumeGroup.length + 1)}" successfully removed.`);
   changeVolume(world, found, () => (snapshot === undefined ? volume.discardWrites() : volume.deleteSnapshot(snapshot)));
-  if (snapshot !== undefined) return 0;
-  volume.missingFor = guest.lockedForSnapshot ?? volume.snapshots.at(-1)?.name ?? '';
-  world.log.record({ type: 'volume', vmid: guest.vmid, title: guest.title, volume: volume.name, exists: false });
+  const { isUnhealthy } = world.storages.getPool(storage, node);
+  if (snapshot === undefined) {
+    volume.missingFor = guest.lockedForSnapshot ?? volume.snapshots.at(-1)?.name ?? '';
+    world.log.record({ type: 'volume', vmid: guest.vmid, title: guest.title, volume: volume.name, exists: false });
+  }
+  if (isUnhealthy)
+    return process.fail(
+      5,
+      `  Cannot send messages to thin pool ${volumeGroup}-${storage}-tpool (253:2) with read only metadata.`,
+      `  Failed to suspend ${volumeGroup}/${storage} with queued messages.`,
+      `  Failed to update thin pool ${volumeGroup}/${storage}.`,
+    );
+  process.out(`  Logical volume "${path.slice(volumeGroup.length + 1)}" successfully removed.`);
   return 0;
 }
 

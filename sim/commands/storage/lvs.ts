@@ -20,8 +20,15 @@ export function simulateLvs(process: SimProcess): number {
   if (unknown !== undefined) return process.fail(5, `  Unrecognised field: ${unknown}`);
   const all = group === volumeGroup ? listRows(process) : [];
   const rows = all.filter((row) => name === undefined || row['lv_name'] === name);
-  const error = all.length === 0 ? `Volume group "${group}" not found` : `Failed to find logical volume "${target}"`;
-  const log = rows.length > 0 ? [] : [{ log_seq_num: '1', log_type: 'error', log_context: 'processing', log_message: error }];
+  const errors =
+    all.length === 0
+      ? [`Volume group "${group}" not found`, `Cannot process volume group ${group}`]
+      : [`Failed to find logical volume "${target}"`];
+  const log = (rows.length > 0 ? [] : errors).map((message, index) => ({
+    log_seq_num: `${index + 1}`,
+    log_type: 'error',
+    log_message: message,
+  }));
   const lv = rows.map((row) => Object.fromEntries(columns.map((column) => [column, row[column]])));
   process.out(JSON.stringify({ report: [{ lv }], log }));
   return rows.length === 0 ? 5 : 0;
