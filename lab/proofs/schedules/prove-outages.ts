@@ -89,7 +89,8 @@ async function verifyUpgrade({ node, publishFix, readFixes, expect }: Site, deb:
   const obstacle = '/etc/lab-obstacle';
   const weekly = { schedule: 'mon 04:00', windows: [windows, 'mon 20:00-23:00'] };
   await node.saveConfig({
-    hooks: { obstacle: { for: 'nodes', before: ['/usr/bin/test', '!', '-e', obstacle] } },
+    // Only a person's pause makes the other schedule wait.
+    hooks: { pause: { for: 'run', before: ['/bin/sh', '-c', `test ! -e ${obstacle} || proxroll pause`] } },
     schedules: { first: weekly, second: weekly },
   });
   await node.type(`systemctl enable --now proxroll.timer; touch ${obstacle}`);
@@ -104,9 +105,9 @@ async function verifyUpgrade({ node, publishFix, readFixes, expect }: Site, deb:
   await node.waitUntilIdle();
   expect('this package resumes that run', await node.takeRunEvents(), /^first resumed, first finished$/);
   expect('that run patches the nodes', await readFixes(), /^pve1 1, pve2 1, wiki 0, till 0$/);
+  expect('status says that the other start was missed', await node.type('proxroll status'), /Schedule second.* missed/);
   await node.passTime(getTime(monday, '20:00'), false);
-  expect('the old start is not due in the next window', await node.takeRunEvents(), /^$/);
-  expect('status says that it was missed', await node.type('proxroll status'), /Schedule second.* missed/);
+  expect('that start is made up for in the next window', await node.takeRunEvents(), /^second began, second finished$/);
 }
 
 async function verifyShortOutage({ cluster, node, publishFix, readFixes, expect }: Site): Promise<void> {
