@@ -105,8 +105,10 @@ export class CommandBatchOutputParser {
   readonly #streams: Readonly<Record<'stdout' | 'stderr', { readonly output: DelimitedOutputParser; readonly sections: Section[] }>>;
   /** Parsing starts at section 1, because section 0 holds what a login script printed before the first command. */
   #nextSection = 1;
+  readonly #commands: readonly ShellCommand[];
 
   constructor(marker: string, commands: readonly ShellCommand[]) {
+    this.#commands = commands;
     const getLimit = (section: number) => commands[section - 1]?.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
     const stream = () => ({ output: new DelimitedOutputParser(marker, commands.length + 1, getLimit), sections: [] });
     this.#streams = { stdout: stream(), stderr: stream() };
@@ -132,13 +134,15 @@ export class CommandBatchOutputParser {
     for (;;) {
       const [out, err] = [this.#streams.stdout.sections[this.#nextSection], this.#streams.stderr.sections[this.#nextSection]];
       if (out === undefined || err === undefined) return results;
-      this.#nextSection += 1;
       const { exitCode } = out;
+      // The `timeout` of uutils exits with 124 even after SIGKILL.
+      const hasTimedOut = exitCode === 124 && this.#commands[this.#nextSection - 1]?.isOptional === true;
+      this.#nextSection += 1;
       results.push({
         exitCode,
         stdout: out.bytes.toString('utf8'),
         stderr: err.bytes.toString('utf8'),
-        ...getFailureIfKilledBySigkill(exitCode),
+        ...(hasTimedOut ? { failure: 'the command timed out' } : getFailureIfKilledBySigkill(exitCode)),
       });
     }
   }

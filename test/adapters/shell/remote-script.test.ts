@@ -95,3 +95,12 @@ for (const line of ['cat: /x: No such file or directory', 'sudo: unable to resol
   test(`"${line.slice(0, 45)}" is an answer of the command`, () => {
     assert.equal(findSudoRefusal(1, line), undefined);
   });
+
+test('only an optional command has timed out if it exits with 124, as under the timeout of uutils', () => {
+  const markers = [0, 124, 124].map((code) => `${MARK} ${code}\n`).join('');
+  const output = new CommandBatchOutputParser(MARK, [{ ...reads('a'), isOptional: true }, reads('b')]);
+  assert.deepEqual(
+    answers(markers, markers, 100, output).map(({ failure }) => failure),
+    ['the command timed out', undefined],
+  );
+});
