@@ -64,7 +64,8 @@ export const loadedFilesQuery: Query<LoadedFiles> = rawQuery(
 
 /**
  * For the main process of each service, prints its executable if that was replaced, and the change time of each file among its arguments,
- * which may be its script. Other arguments may be secrets, and stay on the machine. `find -H` follows a link to a script.
+ * which may be its script. Other arguments may be secrets, and stay on the machine. `find -H` follows a link to a script. It
+ * blocks on a dead share, and has a timeout of its own, because the `timeout` of uutils around this script would not kill its children.
  */
 export const serviceFilesScript = [
   preamble,
@@ -73,7 +74,7 @@ export const serviceFilesScript = [
   'read_start "$process" || continue;',
   '{ find "$process/exe" -lname "* (deleted)" -printf "replaced %l\\n";',
   'tr "\\0" "\\n" < "$process/cmdline" | sed -nE "2,20{\\#^/(usr|opt|srv|var/www)/#p}" |',
-  'while read -r file; do find -H "$file" -maxdepth 0 -type f -printf "%C@ %p\\n"; done; } |',
+  'while read -r file; do timeout -s KILL 2 find -H "$file" -maxdepth 0 -type f -printf "%C@ %p\\n"; done; } |',
   'while read -r line; do printf "%s\\n" "$unit $start $line"; done;',
   'done 2>/dev/null',
 ].join(' ');
