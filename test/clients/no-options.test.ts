@@ -16,7 +16,7 @@ import { unitFactsQuery } from '../../src/clients/linux/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
 import { apkUpgradeSimulationQuery, apkUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
-import { dnfUpgradeArgv, dnfUpgradeSimulationQuery } from '../../src/stages/os-patching/clients/dnf.ts';
+import { dnfArchiveSizeQuery, dnfUpgradeArgv, dnfUpgradeSimulationQuery } from '../../src/stages/os-patching/clients/dnf.ts';
 import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
@@ -185,6 +185,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   ],
   bringDatastoreOnlineCommand: [datastores.bringDatastoreOnlineCommand],
   dnfUpgradeArgv: [(word) => dnfUpgradeArgv({ chosen: [word] }), (word) => dnfUpgradeArgv({ ignored: [word] })],
+  dnfArchiveSizeQuery: [(word) => dnfArchiveSizeQuery({ chosen: [word] })],
   dnfUpgradeSimulationQuery: [(word) => dnfUpgradeSimulationQuery({ chosen: [word] })],
   diskSpaceQuery: [(word) => diskSpaceQuery(['/', word])],
   packageInstallTimesQuery: [(word) => packageInstallTimesQuery([word])],

@@ -79,6 +79,8 @@ function printTable(process: SimProcess, incoming: readonly SimPendingPackage[],
   for (const [heading, items] of Object.entries(sections).filter(([, { length }]) => length > 0))
     process.out(heading, ...items.flatMap((item) => listRows(item, items === upgraded)).map((row) => `${format(row)}   0.0   B`));
   process.out('', ...(incoming.length === 0 ? [] : ['Transaction Summary:', '']));
+  const size = `${Math.ceil(incoming.reduce((sum, { bytes }) => sum + bytes, 0) / 1024)} KiB`;
+  if (incoming.length > 0) process.err(`Total size of inbound packages is ${size}. Need to download ${size}.`);
 }
 
 /** A package counts as installed even if its scriptlet fails. */

@@ -4,7 +4,14 @@
  * command line overrides priorities. The parser is based on recorded output from dnf 4.14 and 5.4.
  */
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
-import { createUnparsableOutputError, nonEmptyLines, rawQuery, type CommandOutputOrigin, type Query } from '../../../clients/core/query.ts';
+import {
+  createUnparsableOutputError,
+  matchOutputOrThrow,
+  nonEmptyLines,
+  rawQuery,
+  type CommandOutputOrigin,
+  type Query,
+} from '../../../clients/core/query.ts';
 import type { PackageChange } from '../../../model/packages/package-set.ts';
 import { isValidPackageChange } from '../../../model/text/untrusted-text.ts';
 import type { Argv } from '../../../ports/shell.ts';
@@ -33,6 +40,17 @@ export function dnfUpgradeArgv(request: UpgradeRequest): Argv {
 
 export function dnfUpgradeSimulationQuery(request: UpgradeRequest): Query<DnfTransaction> {
   return buildSimulationQuery(buildUpgradeArguments(request));
+}
+
+/** Reads the size of an upgrade's packages from the summary of its simulation. dnf 4 prints `Total size` only if some need no download. */
+export function dnfArchiveSizeQuery(request: UpgradeRequest): Query<number> {
+  const simulation = dnfUpgradeSimulationQuery(request);
+  return rawQuery(simulation.command, (result, source) => {
+    if (simulation.parse(result, source.host).incoming.length === 0) return 0;
+    const pattern = /^Total (?:size:|download size:|size of inbound packages is) (\d{1,15}(?:\.\d{1,6})?) ?([kKMGT]?)/m;
+    const [number, unit] = matchOutputOrThrow(`${result.stdout}\n${result.stderr}`, pattern, 'the size of the packages', source);
+    return Math.round(Number(number) * 1024 ** (unit === '' ? 0 : 1 + 'KMGT'.indexOf(unit.toUpperCase())));
+  });
 }
 
 /** Lists the updates that fix a security advisory, with what they need. */

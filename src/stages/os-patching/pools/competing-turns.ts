@@ -91,12 +91,12 @@ async function readSnapshotBytes({ plan, guest }: GuestTurn, cluster: ClusterSta
   return sum(listGuestStorages(guest, cluster, context.runtime.ports.shell).map(readBytes));
 }
 
-/** A turn counts as the largest possible one if it has an `update` command, or if its upgrade began before it was estimated. */
+/** A turn counts as the largest possible one if it uses apk or an `update` command, or if its upgrade began before it was estimated. */
 async function estimateWriteBytes({ plan, guest }: GuestTurn, cluster: ClusterState, context: RunContext): Promise<number> {
   const estimates = (context.perRun.writeBytesByGuest ??= new Map<string, number>());
   const known = estimates.get(plan.node);
   if (known !== undefined) return known;
-  if (hasUpgradeBegun(plan, context) || plan.steps.some((step) => isStepOfKind(step, 'update-app'))) return ampleBytes;
+  if (hasUpgradeBegun(plan, context) || plan.steps.some((step) => isStepOfKind(step, 'update-app', 'apk-upgrade'))) return ampleBytes;
   const bytes = valueOrDefault(await readUpgradeWriteBytes(findPlannedUpgrade(plan), guest, cluster, context.runtime), ampleBytes);
   if (hasUpgradeBegun(plan, context)) return ampleBytes;
   estimates.set(plan.node, bytes);

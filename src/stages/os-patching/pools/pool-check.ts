@@ -100,7 +100,7 @@ async function assessPoolsForTurn(turn: Turn, cluster: ClusterState, runtime: Pi
   return {
     kind: 'unknown',
     why: `cannot tell whether the upgrade fits into the guest's storage: ${writeBytes.why}`,
-    remedy: 'in the guest: apt-get --print-uris dist-upgrade',
+    remedy: `in the guest: ${findPlannedUpgrade(turn)?.tool === 'dnf' ? 'dnf --assumeno upgrade' : 'apt-get --print-uris dist-upgrade'}`,
   };
 }
 

@@ -11,6 +11,8 @@ import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getStepKindWithoutStage, type PackageManager } from '../../../model/plan/step.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { gib } from '../../../model/text/format.ts';
+import { dnfArchiveSizeQuery } from '../clients/dnf.ts';
+import { buildUpgradeRequest } from '../non-apt-withholding.ts';
 
 /** Any upgrade is assumed to fit into this much space. Asking for its size takes as long as simulating it. */
 export const ampleBytes = 16 * gib;
@@ -27,14 +29,18 @@ export function findPlannedUpgrade({ steps, set }: Pick<MachinePlan, 'steps' | '
   return tool === undefined || set === undefined ? undefined : { tool, pending: set };
 }
 
-/** The result leaves out an `update` command, whose writes nobody can tell beforehand. */
+/** The result is 0 for apk, whose simulation names no sizes. It leaves out an `update` command, whose writes nobody can tell beforehand. */
 export async function readUpgradeWriteBytes(
   upgrade: PendingUpgrade | undefined,
   guest: GuestFacts,
   cluster: ClusterState,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<QueryResult<number>> {
-  if (upgrade?.tool !== 'apt' || upgrade.pending.changes.length === 0) return knownValue(0);
+  if (upgrade === undefined || upgrade.pending.changes.length === 0) return knownValue(0);
   const inside = { shell: ports.shell, host: getGuestCommandTarget(guest, cluster, config) };
-  return mapQueryResult(await tryQuery(inside, upgradeArchiveSizesQuery(upgrade.pending)), estimateUpgradeWriteBytes);
+  if (upgrade.tool === 'apt')
+    return mapQueryResult(await tryQuery(inside, upgradeArchiveSizesQuery(upgrade.pending)), estimateUpgradeWriteBytes);
+  if (upgrade.tool !== 'dnf') return knownValue(0);
+  const bytes = await tryQuery(inside, dnfArchiveSizeQuery(buildUpgradeRequest(upgrade.pending)));
+  return mapQueryResult(bytes, (totalBytes) => estimateUpgradeWriteBytes({ missingBytes: totalBytes, totalBytes }));
 }

@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { CommandFailedError, UnparsableOutputError } from '../../../../src/clients/core/command.ts';
-import { dnfUpgradeArgv, dnfUpgradeSimulationQuery, type DnfTransaction } from '../../../../src/stages/os-patching/clients/dnf.ts';
+import {
+  dnfArchiveSizeQuery,
+  dnfUpgradeArgv,
+  dnfUpgradeSimulationQuery,
+  type DnfTransaction,
+} from '../../../../src/stages/os-patching/clients/dnf.ts';
 import { parsed } from '../../../clients/command-results.ts';
 import { assertProperty } from '../../../support/property.ts';
 import { readRecording, toCommandResult } from '../../../support/recorded.ts';
@@ -90,4 +95,20 @@ test('names no version to dnf, because that would override priorities', () => {
     'upgrade',
     'expat',
   ]);
+});
+
+for (const name of ['dnf-simulate', 'dnf5-simulate'])
+  test(`reads the size of the packages (${name})`, () => {
+    assert.equal(dnfArchiveSizeQuery({}).parse(toCommandResult(readRecording('guests', name)), 'x'), 72_704);
+  });
+
+test('reads the size of a download in any unit of dnf 4, and refuses a summary without one', () => {
+  const result = toCommandResult(readRecording('guests', 'dnf-simulate'));
+  const readSize = (line: string): number =>
+    dnfArchiveSizeQuery({}).parse({ ...result, stdout: result.stdout.replace('Total size: 71 k', line) }, 'x');
+  assert.deepEqual(
+    ['512  ', '1.5 M', '2 G'].map((size) => readSize(`Total download size: ${size}`)),
+    [512, 1_572_864, 2_147_483_648],
+  );
+  assert.throws(() => readSize(''), UnparsableOutputError);
 });

@@ -66,3 +66,11 @@ test('counts the snapshot of a thick zvol that another turn is about to take', a
     site.program.log,
   );
 });
+
+test('counts the packages of dnf', async () => {
+  const guest = buildThinGuest('web', {}, { system: 'fedora', pending: [{ ...update, bytes: 500 * MiB }] });
+  const site = await PoolSite.create({ 101: guest }, 'snapshot: true', withRoom(1400 * MiB));
+  await site.nights.passNights();
+  assert.deepEqual([site.describe(101).isPatched, site.program.world.storages.overflows], [false, []]);
+  assert.match(site.program.log, /has 1\.4 GiB free, and patching this guest needs 3 GiB/);
+});
