@@ -92,7 +92,7 @@ export class SimGuest {
   refusal: string | undefined;
   /** The replicas of the guest's volumes, by node. Replication reverses direction when the guest moves to one of these nodes. */
   replicas: ReadonlyMap<string, SimReplica>;
-  snapshots: readonly string[];
+  #snapshots: readonly string[];
   /** The snapshots that only ZFS knows, each with those of Proxmox VE that are older. */
   externalSnapshots: readonly { readonly name: string; readonly newerThan: readonly string[] }[];
   /** When a rollback last removed the snapshots of replication. No snapshot can be deleted until each job has run again. */
@@ -190,7 +190,7 @@ export class SimGuest {
         { ...rest, ...(ageMs === undefined ? {} : { syncedAtMs: -ageMs }) },
       ]),
     );
-    this.snapshots = spec.snapshots ?? [];
+    this.#snapshots = spec.snapshots ?? [];
     this.externalSnapshots = (spec.zfsSnapshots ?? []).map((name) => ({ name, newerThan: [] }));
     this.withoutSnapshots = spec.withoutSnapshots === true;
     this.unavailable = spec.unavailable ?? {};
@@ -241,6 +241,15 @@ export class SimGuest {
   set node(node: string) {
     this.#node = node;
     this.onConfigWrite?.();
+  }
+
+  get snapshots(): readonly string[] {
+    return this.#snapshots;
+  }
+
+  set snapshots(names: readonly string[]) {
+    this.#snapshots = names;
+    this.#text = undefined;
   }
 
   get lock(): string | undefined {
