@@ -12,6 +12,11 @@ import { mib } from '../../../model/text/format.ts';
 import type { MachinePatchSelection } from '../machine.ts';
 import { findGuest, getBroadcastCondition, listGuestStorages, readCurrentCluster, readPoolState } from './read-pools.ts';
 
+/** An owner lowers `limits.pool_free_mib` for a pool that is always that full, such as one that a thick disk fills. That is no fault. */
+function getMinFreeBytes({ limits }: Config): number {
+  return Math.min(minPoolFreeBytes, limits.pool_free_mib * mib);
+}
+
 /** @throws UnreadableStateError */
 export async function readPoolFaultOfStep(step: MachineStep, context: RunContext): Promise<PoolFault | undefined> {
   if (step.guest === undefined) return undefined;
@@ -19,20 +24,21 @@ export async function readPoolFaultOfStep(step: MachineStep, context: RunContext
   const guest = findGuest(cluster, step.guest.vmid);
   // A node that is down reports all of its storages as offline, but they are not the cause.
   if (guest?.status.known !== true) return undefined;
-  const fault = findPoolFault(await Promise.all(listGuestStorages(guest, cluster, context.runtime.ports.shell).map(readPoolState)));
+  const pools = await Promise.all(listGuestStorages(guest, cluster, context.runtime.ports.shell).map(readPoolState));
+  const fault = findPoolFault(pools, getMinFreeBytes(context.runtime.config));
   // QEMU pauses a VM whose write finds no space.
   return fault && guest.kind === 'qemu' ? { ...fault, remedy: `${fault.remedy}; if the VM is paused: qm resume ${guest.vmid}` } : fault;
 }
 
-/** Judges by what the guest's node has last reported. A `limits.pool_free_mib` of 0 turns this check off too. */
-export function findFullPool(guest: GuestFacts | undefined, { limits }: Config, cluster: ClusterState): PoolFault | undefined {
+/** Judges by what the guest's node has last reported. */
+export function findFullPool(guest: GuestFacts | undefined, config: Config, cluster: ClusterState): PoolFault | undefined {
   if (guest === undefined) return undefined;
   const rows = indexStoragesByNode(valueOrDefault(cluster.storages, []));
   const pools = listGuestDiskStorages(guest).flatMap((storage) => {
     const row = rows.get(`${guest.node}/${storage}`);
     return row?.available === true ? { node: guest.node, storage, condition: knownValue(getBroadcastCondition(row)) } : [];
   });
-  return findPoolFault(pools, Math.min(minPoolFreeBytes, limits.pool_free_mib * mib));
+  return findPoolFault(pools, getMinFreeBytes(config));
 }
 
 /** Such a guest is skipped before its package lists are refreshed, because even that write can turn its file system read-only. */

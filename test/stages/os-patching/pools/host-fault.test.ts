@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { poolFaults } from '../../../../sim/faults/pool.ts';
+import { GiB, MiB } from '../../../../sim/world/spec.ts';
 import { buildThinGuest, PoolSite } from './pool-site.ts';
 
 const patched = { isUp: true, hasDisks: true, isPatched: true, snapshots: 0 };
@@ -46,7 +47,7 @@ test('keeps the advice for an upgrade that a full pool has interrupted', async (
   assert.deepEqual(site.program.world.guest(101).interruptions, []);
   assert.match(
     site.program.log,
-    /is full, which is no fault of the update .*No space left on device.*pct fstrim VMID; then .*dpkg --configure -a/,
+    /is full, which is no fault of the update: .*No space left on device.*pct fstrim VMID; then .*dpkg --configure -a/,
   );
   assert.doesNotMatch(await site.print('reject'), /libexpat1/);
 });
@@ -93,4 +94,11 @@ test('keeps the snapshot of a guest that seems healthy in a full pool', async ()
   assert.match(site.program.log, /it may have lost writes, because storage thin on pve1 is full/);
   assert.doesNotMatch(await site.print('reject'), /libexpat1/);
   assert.equal(site.listAlarms().length, 1, site.listAlarms().join('\n'));
+});
+
+test('finds no fault with a pool that is always nearly full, if the owner has lowered the reserve for it', async () => {
+  const node = { storageRoom: { zfs: { totalBytes: 100 * GiB, freeBytes: 100 * MiB } } };
+  const site = await PoolSite.create({ 101: buildThinGuest('web', { storage: 'zfs' }) }, 'snapshot: true', node, 'limits.pool_free_mib: 0');
+  await site.nights.passNights();
+  assert.deepEqual([site.describe(101), site.listAlarms()], [patched, []], site.program.log);
 });
