@@ -129,8 +129,8 @@ async function findHostFault(step: MachineStep, context: RunContext): Promise<Po
 function toHostFaultReason(step: MachineStep, error: PauseError, { why, remedy }: PoolFault, context: RunContext): PauseReason {
   const { headline, evidence, advice } = toFailureReason(error, context);
   return {
-    headline: `${why}, which is no fault of the update`,
-    evidence: `${headline}: ${evidence}`,
+    headline: `${why}, which is no fault of the update: ${headline}`,
+    evidence,
     advice: `${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.node}` : advice}`,
   };
 }

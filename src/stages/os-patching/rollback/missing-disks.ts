@@ -36,7 +36,7 @@ export async function recreateDisks(
   hostShell: HostShell,
   context: RunContext,
 ): Promise<void> {
-  const headline = `its rollback has removed ${disks.join(', ')} and did not finish; recreating that from snapshot ${snapshot}`;
+  const headline = `its rollback has removed ${disks.join(', ')} and did not finish; recreating that from snapshot ${snapshot}, to repeat the rollback`;
   await context.record({ type: 'warned', subject: title, headline, advice: '' });
   for (const disk of disks) await runCommandOrThrow(hostShell, recreateThinVolumeCommand(disk, snapshot));
 }
