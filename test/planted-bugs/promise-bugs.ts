@@ -152,7 +152,7 @@ config: { guests: { by_vmid: { 101: leave } } }`,
     invariant: 48,
     bug: 'a full thin pool is read as empty',
     scenario: `world: three-nodes\ndue: []\nstorages: { thin: { type: lvmthin } }
-nodes: { pve2: { storage-room: { thin: { total: 150GiB, free: 90MiB } } } }
+nodes: { pve2: { storage-room: { thin: { total: 150GiB, free: 300MiB } } } }
 guests: { 120: { name: orders, on: pve2, storage: thin, config: { agent: '1' }, inside: { pending: [{ name: gitlab, to: '2', bytes: 110MiB }] } } }
 config: { guests: { patch: { 120: { name: orders } } } }`,
     ports: (real) =>
