@@ -73,7 +73,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means:
       '`apt-get dist-upgrade` failed on a node. Do not reboot that node or patch any other node until dpkg is repaired. The node stays evacuated and in maintenance mode.',
     fix: 'Fix the error that the log shows, and run `dpkg --configure -a; apt-get -f install` on that node. When `dpkg --audit` prints nothing, resume the run.',
-    more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
+    more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll repairs dpkg itself (`repair_dpkg`), and installs the rest when you resume.",
   },
   'upgrade.deadline': {
     means:
