@@ -1,5 +1,6 @@
 /** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
 import { cephProofParts } from './proofs/ceph/parts.ts';
+import { realBootParts } from './proofs/real-boots/parts.ts';
 import type { Suite } from './suite.ts';
 import { faultProofs } from './proofs/trouble/proofs.ts';
 
@@ -39,6 +40,12 @@ export const proofCatalog = {
     variants: [['trixie']],
     // The proof measures write stalls, so it reserves more CPU time than it uses.
     cost: { minutes: 23, cores: 1.5, memoryGib: 3 },
+  },
+  'real-boots': {
+    usage: 'DEB [--only NAME,...]',
+    summary: `a single node with a real kernel, GRUB and LVM in an emulated machine: ${realBootParts.join(', ')}`,
+    variants: [['trixie']],
+    cost: { minutes: 55, cores: 1, memoryGib: 3 },
   },
   applications: {
     usage: 'DEB [--only NAME,...] [--at-once N] [--record]',

@@ -8,6 +8,7 @@ import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listRele
 import { recordPass, skipPassedParts } from '../test/runner/checkpoints.ts';
 import { applicationCases } from './proofs/applications/cases.ts';
 import { cephProofParts } from './proofs/ceph/parts.ts';
+import { realBootParts } from './proofs/real-boots/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
 import { gitInstallPackages, prepareNpmCache } from './packages/git-source.ts';
@@ -86,6 +87,7 @@ async function main(): Promise<number> {
 function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
+  if (command === 'real-boots') return only.every((name) => realBootParts.some((part) => part === name));
   if (command === 'compose') return true;
   if (command === 'applications') return only.every((name) => Object.hasOwn(applicationCases, name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
@@ -119,6 +121,9 @@ async function downloadProofDependencies(
   switch (ceph === true ? 'ceph' : command) {
     case 'ceph':
       await prepareBaseFileSystem('trixie', tools, (await import('./proofs/ceph/packages.ts')).cephPackages);
+      break;
+    case 'real-boots':
+      await (await import('./proofs/real-boots/disk.ts')).downloadNodeDiskInputs();
       break;
     case 'applications':
       await (await import('./proofs/applications/prove.ts')).downloadApplications(suite, only);

@@ -29,6 +29,7 @@ import { proveDrainedUpgrade } from '../proofs/maintenance/prove-drained-upgrade
 import { provePackageUpgrade } from '../proofs/nodes/prove-package-upgrade.ts';
 import { proveRehearsal } from '../proofs/nodes/prove-rehearsal.ts';
 import { proveRun } from '../proofs/nodes/prove-run.ts';
+import { proveRealBoots } from '../proofs/real-boots/prove.ts';
 import { proveRouters } from '../proofs/routers/prove.ts';
 import { runLabSelfCheck } from './selfcheck.ts';
 import { proveSoftReboot } from '../proofs/nodes/prove-soft-reboot.ts';
@@ -49,6 +50,7 @@ import { proveOutages } from '../proofs/schedules/prove-outages.ts';
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
   ceph: proveCeph,
+  'real-boots': proveRealBoots,
   applications: proveApplications,
   machines: proveMachines,
   patching: provePatching,

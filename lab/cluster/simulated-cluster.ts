@@ -16,7 +16,19 @@ import { writeFileAtomically } from './pmxcfs.ts';
 import { getKernelRelease } from '../packages/proxmox-packages.ts';
 import type { GuestSpec, SimLatencies, WorldSpec } from '../../sim/world/spec.ts';
 import type { SimTimers } from '../../sim/runtime/timers.ts';
-import type { LabCluster, LabNode } from './lab-cluster.ts';
+import type { LabHost } from '../hosts/lab-host.ts';
+import type { LabCluster, LabClusterOptions, LabNode } from './lab-cluster.ts';
+
+interface SimulatedClusterNode extends Pick<LabNode, 'name' | 'address'> {
+  readonly host: Pick<LabHost, 'root' | 'isPlugged'>;
+}
+
+/** What the simulation needs from the hosts, which are a `LabCluster` or a node in QEMU. */
+export interface SimulatedClusterHosts extends Pick<LabCluster, 'record' | 'pmxcfs' | 'corosyncConf' | 'asked'> {
+  readonly plan: Pick<LabClusterOptions, 'suite' | 'nodes'>;
+  readonly nodes: readonly SimulatedClusterNode[];
+  node(name: string): SimulatedClusterNode;
+}
 
 /** State changes happen in the real order but much faster, to keep the lab quick. */
 const shortLatencies: Partial<SimLatencies> = {
@@ -50,7 +62,7 @@ const realTimers: SimTimers = {
 
 /** Creates a simulated cluster with these guests and lets it answer the hosts' Proxmox commands. Call this after the hosts have booted. */
 export async function attachSimulatedCluster(
-  cluster: LabCluster,
+  cluster: SimulatedClusterHosts,
   guests: Readonly<Record<number, GuestSpec>>,
   more: Partial<WorldSpec> = {},
 ): Promise<World> {
@@ -80,7 +92,7 @@ export async function attachSimulatedCluster(
 }
 
 /** Forwards the kill signal only while the host has power. A program that dies in a power cut gets no signal and cannot clean up. */
-function createKillSignal(cluster: LabCluster, host: string, killed: AbortSignal): AbortSignal {
+function createKillSignal(cluster: SimulatedClusterHosts, host: string, killed: AbortSignal): AbortSignal {
   const signal = new AbortController();
   killed.addEventListener('abort', () => (cluster.node(host).host.isPlugged ? signal.abort() : undefined), { once: true });
   return signal.signal;
@@ -92,7 +104,7 @@ function toSimulatedArgv(argv: readonly [string, ...string[]]): readonly [string
 }
 
 /** Informs the simulated cluster when a host boots, and with which release, and when it goes down or joins the quorum. */
-function forwardHostEvents(cluster: LabCluster, world: World): void {
+function forwardHostEvents(cluster: SimulatedClusterHosts, world: World): void {
   cluster.record.listen((entry) => {
     switch (entry.type) {
       case 'booted':
@@ -114,19 +126,19 @@ function forwardHostEvents(cluster: LabCluster, world: World): void {
 }
 
 /** The file is read synchronously, so that a listener of the event log can act before the next event. */
-export function hasDebian13({ host }: LabNode): boolean {
+export function hasDebian13({ host }: SimulatedClusterNode): boolean {
   return readFileSync(join(host.root, 'etc/debian_version'), 'utf8').startsWith('13.');
 }
 
 /** Keeps /etc/pve and each node's list of active tasks in sync with the simulated cluster from now on. */
-async function startFileSync(cluster: LabCluster, world: World): Promise<void> {
+async function startFileSync(cluster: SimulatedClusterHosts, world: World): Promise<void> {
   const filesOf = (host: string) => {
     const files = world.pmxcfsFiles(host);
     if (files.has('corosync.conf')) files.set('corosync.conf', cluster.corosyncConf);
     return files;
   };
   const writtenTasks = new Map<string, string>();
-  const writeTasks = async ({ name, host }: (typeof cluster.nodes)[number]) => {
+  const writeTasks = async ({ name, host }: SimulatedClusterNode) => {
     const text = formatActiveTasksFile(world.node(name), world) ?? '';
     if (writtenTasks.get(name) === text) return;
     await writeFileAtomically(join(host.root, 'var/log/pve/tasks/active'), text);

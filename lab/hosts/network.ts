@@ -57,6 +57,12 @@ export async function createSwitch(): Promise<void> {
   await ip('link', 'set', bridge, 'up');
 }
 
+/** Adds a port for QEMU to the switch. It outlives each QEMU process. */
+export async function addTapToSwitch(name: string): Promise<void> {
+  await ip('tuntap', 'add', name, 'mode', 'tap');
+  await ip('link', 'set', name, 'master', bridge, 'up');
+}
+
 /**
  * Connects a host with a new namespace and link, because a reused namespace would keep its bridges and firewall rules across a
  * reboot. The MAC address stays the same, or the other hosts' neighbour tables would be wrong for half a minute.

@@ -19,10 +19,19 @@ export const maskedUnits = [
   'systemd-networkd.service',
 ];
 
-const enabledUnits = [
-  ...['pve-cluster', 'corosync', 'pvedaemon', 'pveproxy', 'pvestatd', 'pvescheduler', 'pve-ha-crm', 'pve-ha-lrm', 'pve-guests'],
-  ...['ssh', 'proxroll-lab-boot', 'proxroll-lab-quorum'],
+export const proxmoxUnits = [
+  'pve-cluster',
+  'corosync',
+  'pvedaemon',
+  'pveproxy',
+  'pvestatd',
+  'pvescheduler',
+  'pve-ha-crm',
+  'pve-ha-lrm',
+  'pve-guests',
 ];
+
+const enabledUnits = [...proxmoxUnits, 'ssh', 'proxroll-lab-boot', 'proxroll-lab-quorum'];
 
 const unitsWithBootIdDropIn = ['proxroll', 'proxroll-metrics'];
 

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { getFirstNodeAddress, runAsOperator, captureAsOperator } from './terminal.ts';
 import { waitForServiceEnd } from './service.ts';
 import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { CommandOutcome } from '../command.ts';
 
 const pauseSchema = z.object({ code: z.string(), what: z.string(), seen: z.string(), next: z.string(), step: z.string().optional() });
 
@@ -28,7 +29,10 @@ export interface RunEndSummary {
 
 /** Returns the parsed output of `proxroll status --json`, by default from the node that runs proxroll. */
 export async function readProxrollStatus(cluster: LabCluster, node = 'pve1'): Promise<ReportedStatus> {
-  const { stdout, stderr } = await cluster.ssh.try(cluster.node(node).address, 'proxroll status --json', 30_000);
+  return parseProxrollStatus(await cluster.ssh.try(cluster.node(node).address, 'proxroll status --json', 30_000), node);
+}
+
+export function parseProxrollStatus({ stdout, stderr }: CommandOutcome, node: string): ReportedStatus {
   try {
     return statusSchema.parse(JSON.parse(stdout));
   } catch (error) {

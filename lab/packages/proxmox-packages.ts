@@ -245,7 +245,18 @@ echo "pve-manager/$version/0123456789abcdef (running kernel: $(uname -r))"
 `;
 
 const bootTool = `#!/bin/sh
-# The form of the real one, for a host that boots by plain GRUB.
+# The form of the real one, for a host that boots by plain GRUB. Only an emulated node has a GRUB whose menu must follow the pin.
+apply_pin() {
+  [ -x /usr/sbin/update-grub ] || return 0
+  settings=/etc/default/grub.d/proxmox-kernel-pin.cfg
+  rm -f $settings
+  if [ -n "$1" ]; then
+    device=$(grep -o "gnulinux-advanced-[^']*'" /boot/grub/grub.cfg | cut -d - -f 3- | tr -d "'")
+    mkdir -p /etc/default/grub.d
+    echo "GRUB_DEFAULT='gnulinux-advanced-$device>gnulinux-$1-advanced-$device'" >$settings
+  fi
+  update-grub
+}
 case "$1 $2" in
 'kernel list')
   echo 'Manually selected kernels:'
@@ -264,10 +275,10 @@ case "$1 $2" in
     echo "E: no kernel image found in /boot for '$3', not setting default." >&2
     exit 1
   fi
-  mkdir -p /etc/kernel && echo "$3" >/etc/kernel/proxmox-boot-pin && echo "Setting '$3' as grub default entry and running update-grub."
+  mkdir -p /etc/kernel && echo "$3" >/etc/kernel/proxmox-boot-pin && echo "Setting '$3' as grub default entry and running update-grub." && apply_pin "$3"
   ;;
 'kernel unpin')
-  rm -f /etc/kernel/next-boot-pin /etc/kernel/proxmox-boot-pin && echo 'Reset default grub entry and running update-grub.'
+  rm -f /etc/kernel/next-boot-pin /etc/kernel/proxmox-boot-pin && echo 'Reset default grub entry and running update-grub.' && apply_pin ''
   ;;
 'refresh ')
   echo "Running hook script 'zz-proxmox-boot'.."

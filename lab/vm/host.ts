@@ -2,14 +2,14 @@
  * This file runs a host with a real kernel in QEMU, without KVM. The host has no network unless a proof adds a device, because its commands
  * travel over a serial port. QEMU exits when the host reboots, and is killed when the lab dies.
  */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { execa } from 'execa';
 import { getStdoutOrThrow, run, type CommandOutcome } from '../command.ts';
 import { pollUntil } from '../hosts/ssh.ts';
-import { stretchTimeoutMs } from '../machine-load.ts';
+import { spawnWithHighPriority, stretchTimeoutMs } from '../machine-load.ts';
 import { AgentConnection } from './agent.ts';
 import type { VmImage } from './image.ts';
 import { buildQemuCommand, prepareEmulatorTools } from './tools.ts';
@@ -27,6 +27,8 @@ export interface VmHostOptions {
   readonly memoryMib?: number;
   /** Additional options for QEMU. */
   readonly devices?: readonly string[];
+  /** Whether QEMU gets CPU time in preference to other processes. proxroll's timeouts need that on a busy machine. */
+  readonly hasHighPriority?: boolean;
 }
 
 export interface VmCommandOptions {
@@ -153,8 +155,11 @@ export class VmHost {
       ...['-chardev', `socket,id=agent,path=${socketPath}`, '-device', 'virtserialport,chardev=agent,nr=1'],
       ...devices,
     ];
-    const child = execa('setpriv', ['--pdeathsig', 'KILL', ...argv], { env: tools.env, reject: false, stdin: 'ignore' });
-    const exited = child.then(async ({ stderr }) => {
+    const start = this.options.hasHighPriority === true ? spawnWithHighPriority : spawn;
+    const child = start('/usr/bin/setpriv', ['--pdeathsig', 'KILL', ...argv], { env: tools.env, stdio: ['ignore', 'ignore', 'pipe'] });
+    let stderr = '';
+    child.stderr?.on('data', (part: Buffer) => (stderr += part.toString()));
+    const exited = once(child, 'close').then(async () => {
       await once(server.close(), 'close');
       this.#qemu = undefined;
       return stderr;

@@ -62,12 +62,20 @@ export async function prepareVmImage(layers: readonly string[] = []): Promise<Vm
   return { disk: join(folder, 'disk'), linux };
 }
 
-/** These options save work that takes seconds under emulation. A panic ends QEMU at once. */
-export const emulatedKernelOptions = 'console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check panic=-1';
+/** These options save work under emulation. Programs start nearly twice as fast at fixed addresses. A panic ends QEMU at once. */
+export const emulatedKernelOptions =
+  'console=ttyS0 quiet mitigations=off cryptomgr.notests no_timer_check norandmaps init_on_alloc=0 audit=0 preempt=none panic=-1';
 
 /** Copies the program that runs the lab's commands into a root file system. The host has to start it at each boot. */
 export async function installAgent(root: string): Promise<void> {
   await cp(new URL('agent.pl', import.meta.url), join(root, 'usr/local/lib/proxroll-lab/agent'));
+}
+
+/** Returns the paths in `root` of these modules and of those that they need, in the order in which they must be loaded. */
+export async function listModuleFiles(root: string, kernelRelease: string, names: readonly string[]): Promise<readonly string[]> {
+  const commands = await run(['chroot', root, 'modprobe', '--set-version', kernelRelease, '--show-depends', '--all', ...names]);
+  // The emulated CPU lacks the instructions for crc32c-intel.
+  return [...new Set([...commands.matchAll(/^insmod (?!.*-intel)(\S+)/gm)].map(([, path = '']) => path))];
 }
 
 /** Unlike cp, tar can follow the root's link from /lib to /usr/lib. */
@@ -79,10 +87,7 @@ async function copyLayer(layer: string, root: string, archive: string): Promise<
 
 /** Builds an initrd that only mounts the first disk. The one of initramfs-tools would start udev, which is slow under emulation. */
 async function buildInitrd(root: string, kernelRelease: string, initrd: string): Promise<void> {
-  const modprobe = ['modprobe', '--set-version', kernelRelease, '--show-depends', '--all', 'virtio_pci', 'virtio_blk', 'ext4'];
-  const dependencies = await run(['chroot', root, ...modprobe]);
-  // The emulated CPU lacks the instructions for crc32c-intel.
-  const modules = [...new Set([...dependencies.matchAll(/^insmod (?!.*-intel)(\S+)/gm)].map(([, path = '']) => path))];
+  const modules = await listModuleFiles(root, kernelRelease, ['virtio_pci', 'virtio_blk', 'ext4']);
   const folder = join(root, 'tmp/initrd');
   for (const name of ['dev', 'root']) await mkdir(join(folder, name), { recursive: true });
   for (const file of ['/usr/bin/busybox', ...modules]) await cp(join(root, file), join(folder, basename(file)));
