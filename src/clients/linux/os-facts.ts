@@ -13,6 +13,7 @@ import {
   createUnparsableOutputError,
   type Query,
   type CommandOutputOrigin,
+  optionalQuery,
 } from '../core/query.ts';
 
 export interface OsRelease {
@@ -229,8 +230,9 @@ const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]>
     },
   );
 
-export const dockerContainersQuery = containersQuery('docker');
-export const podmanContainersQuery = containersQuery('podman');
+// A daemon that hangs must not make its machine, or that machine's node, count as unresponsive.
+export const dockerContainersQuery = optionalQuery(containersQuery('docker'));
+export const podmanContainersQuery = optionalQuery(containersQuery('podman'));
 
 /** Returns the latest journal warnings since the machine booted. */
 export const journalWarningsQuery: Query<string> = textQuery(
