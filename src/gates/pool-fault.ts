@@ -64,10 +64,10 @@ function describeFault(
       return { why: `the ZFS pool of ${subject} is ${condition.state.toLowerCase()}`, remedy: `on ${node}: zpool status` };
     case 'thin': {
       const { name, health, freeBytes, metadataPercent } = condition;
-      if (metadataPercent >= fullMetadataPercent)
-        return { why: `the metadata of ${subject} is full`, remedy: `on ${node}: lvextend --poolmetadatasize +1G ${name}` };
       if (health !== '' && health !== 'out_of_data')
         return { why: `LVM reports ${subject} as ${health}`, remedy: `repair the pool on ${node}; see man lvmthin` };
+      if (metadataPercent >= fullMetadataPercent)
+        return { why: `the metadata of ${subject} is full`, remedy: `on ${node}: lvextend --poolmetadatasize +1G ${name}` };
       if (health === '' && freeBytes >= minFreeBytes) return undefined;
       return { ...full, remedy: `${full.remedy}; to free the blocks of a container's deleted files: pct fstrim VMID` };
     }

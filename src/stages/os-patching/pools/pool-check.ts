@@ -19,7 +19,7 @@ import { mib } from '../../../model/text/format.ts';
 import type { Shell } from '../../../ports/shell.ts';
 import { readPoolFaultOfStep } from './host-fault.ts';
 import { findGuest, listGuestStorages, readCurrentCluster, readThinPoolUsage, type GuestStorage } from './read-pools.ts';
-import { readSnapshotNeeds } from './snapshot-space.ts';
+import { findThinSnapshotRefusal, readSnapshotNeeds } from './snapshot-space.ts';
 import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes } from './upgrade-writes.ts';
 
 type Turn = Pick<MachinePlan, 'steps' | 'set'>;
@@ -71,10 +71,7 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
   if (step.guest === undefined || machinePlan === undefined || hasInstalledPackages(step.node, state)) return;
   // Once a pool has failed a guest, no further one starts on it, even if the check of the free space is turned off.
   const fault = state.nodesDone.some(({ faultyPool }) => faultyPool !== undefined) ? await readPoolFaultOfStep(step, context) : undefined;
-  const verdict: PoolVerdict =
-    fault === undefined
-      ? await assessPoolsForTurn(getRemainingTurn(machinePlan, context), await readCurrentCluster(context), context.runtime)
-      : { kind: 'short', ...fault };
+  const verdict: PoolVerdict = fault === undefined ? await assessPoolsBeforeStep(step, machinePlan, context) : { kind: 'short', ...fault };
   if (verdict.kind === 'enough') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
   // A snapshot that has been taken must be deleted again, which only the undo of a failed turn does.
@@ -86,6 +83,16 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
     evidence: verdict.why,
     advice: (retry) => `${verdict.remedy}; then: ${retry}`,
   });
+}
+
+/** The next plan gives a guest its backup if the pool has passed LVM's threshold since this one. */
+async function assessPoolsBeforeStep(step: MachineStep, machinePlan: MachinePlan, context: RunContext): Promise<PoolVerdict> {
+  const cluster = await readCurrentCluster(context);
+  const verdict = await assessPoolsForTurn(getRemainingTurn(machinePlan, context), cluster, context.runtime);
+  const guest = findGuest(cluster, step.guest?.vmid);
+  if (verdict.kind !== 'enough' || guest === undefined || !isStepOfKind(step, 'snapshot')) return verdict;
+  const { why, remedy = '' } = (await findThinSnapshotRefusal(guest, cluster, context.runtime.ports.shell)) ?? {};
+  return why === undefined ? verdict : { kind: 'short', why, remedy };
 }
 
 async function assessPoolsForTurn(turn: Turn, cluster: ClusterState, runtime: Pick<Runtime, 'ports' | 'config'>): Promise<PoolVerdict> {

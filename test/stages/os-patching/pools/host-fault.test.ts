@@ -61,7 +61,7 @@ test('goes on with the guests on other storages, however many a pool has failed'
   };
   const site = await PoolSite.create(guests, 'snapshot: true', {}, 'limits.guests_at_once: 2');
   site.once(
-    (event) => event.type === 'package.changed' && event.node.includes('103'),
+    ({ type }) => type === 'package.changed' && site.describe(102).isPatched && site.describe(103).isPatched,
     () => {
       site.inject(poolFaults.hasMetadataUsedTo('thin', 'pve1', 100));
       for (const vmid of [102, 103]) site.nights.setUnits(vmid, [], [`${site.program.world.guest(vmid).name}.service`]);

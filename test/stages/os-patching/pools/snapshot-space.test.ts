@@ -46,6 +46,7 @@ test('backs a guest up on the next night if its pool has passed the threshold si
   );
   await site.nights.passNights(2);
   assert.deepEqual([describeProtection(site), site.describe(101).isUp], [backedUp, true], site.program.log);
+  assert.match(site.program.log, /ct 101 \(web\): skipped: .* has reached LVM's threshold/);
 });
 
 test('backs a VM up whose thick zvol has room for its snapshot, but not for a rollback of its update', async () => {
