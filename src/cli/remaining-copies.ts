@@ -34,8 +34,13 @@ function listSnapshotRemovals(record: MachineRecord): readonly string[] {
   return copies.flatMap(({ name, backup, state, isReleased }) =>
     name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : `${isReleased === true ? record.title : describeGuest(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
+      : `${isReleased === true ? record.title : describeGuest(record)}${describeOnlyCopyRisk(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
   );
+}
+
+function describeOnlyCopyRisk(record: MachineRecord): string {
+  const isDamaged = listOpenProblems([record]).some(({ kind }) => kind === 'damage');
+  return isDamaged ? ' (not before the guest runs, because after a failed rollback the snapshot is the only copy of its disk)' : '';
 }
 
 function listBackupRemovals(record: MachineRecord): readonly string[] {

@@ -124,14 +124,16 @@ async function restartContainer(process: SimProcess): Promise<number> {
 /** Runs a script that joins `qm` or `pct` commands with `&&`. */
 async function runGuestCommandChain(process: SimProcess): Promise<number> {
   const [, , script = '', , tool = ''] = process.argv;
-  for (const command of script.split(' && ')) {
-    const argv = command
-      .split(' ')
-      .map((word) => word.replace(/^"\$(\d)"$/, (_all, position: string) => process.argv[3 + Number(position)] ?? ''));
-    const exitCode = await (tool === 'qm' ? simulateQm : simulatePct)(Object.assign(Object.create(process) as SimProcess, { argv }));
-    if (exitCode !== 0) return exitCode;
-  }
-  return 0;
+  let exitCode = 0;
+  for (const chain of script.split('; '))
+    for (const command of chain.split(' && ')) {
+      const argv = command
+        .split(' ')
+        .map((word) => word.replace(/^"\$(\d)"$/, (_all, position: string) => process.argv[3 + Number(position)] ?? ''));
+      exitCode = await (tool === 'qm' ? simulateQm : simulatePct)(Object.assign(Object.create(process) as SimProcess, { argv }));
+      if (exitCode !== 0) break;
+    }
+  return exitCode;
 }
 
 /** The script waits for up to a minute (`timeout`), and `tail` polls ten times per second from its start. */

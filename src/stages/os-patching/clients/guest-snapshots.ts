@@ -124,7 +124,8 @@ export const snapshotRepairScripts = {
   // The start comes first, so that a deletion that fails does not keep the guest down.
   'start-and-remove': '"$1" unlock "$2" && "$1" start "$2" && "$1" delsnapshot "$2" "$3" --force',
   'roll-back': '"$1" unlock "$2" && "$1" rollback "$2" "$3"',
-  'roll-back-and-start': '"$1" unlock "$2" && "$1" rollback "$2" "$3" && "$1" start "$2"',
+  // `pct unlock` fails if the administrator has already removed the lock. A lock that stays makes the rollback fail.
+  'roll-back-and-start': '"$1" unlock "$2"; "$1" rollback "$2" "$3" && "$1" start "$2"',
 } as const;
 
 export type SnapshotRepair = keyof typeof snapshotRepairScripts;

@@ -11,11 +11,13 @@ import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { formatRollbackCompletion, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { repairSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
+import { isProxrollSnapshot, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { getNodeHoldSkipReason } from '../node-hold.ts';
+import { listGuestStorages } from '../pools/read-pools.ts';
 import { listMissingDisks, recreateDisks } from './missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 
@@ -38,17 +40,44 @@ export async function completeEarlierRollbacks(context: RunContext): Promise<voi
 
 async function completeRollback(guest: GuestFacts, title: string, context: RunContext): Promise<void> {
   const { snapshot, changes = [] } = (await findEarlierRollback(guest, title, context)) ?? {};
-  if (snapshot === undefined || context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
+  if (snapshot === undefined) return warnOfMissingDisks(guest, title, context);
+  if (context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
   const current = await readGuestWithStorages(guest.vmid, context);
-  if ((current.guest.lock ?? 'rollback') !== 'rollback') return;
+  const { lock } = current.guest;
+  if ((lock ?? 'rollback') !== 'rollback') return;
   const missing = await listMissingDisks(current.storages, snapshot);
-  if (missing.length === 0 || (await assessRollbackOnStorages(current, snapshot)).kind !== 'possible') return;
+  // An attempt like this one may have been interrupted after it had recreated the disks.
+  const wasRecreated =
+    lock === 'rollback' && changes.some((one) => one.kind === 'guest-stopped' && one.vmid === guest.vmid && one.missingDisks !== undefined);
+  if ((missing.length === 0 && !wasRecreated) || (await assessRollbackOnStorages(current, snapshot)).kind !== 'possible') return;
   const hostShell = getHostShell(context, current.guest.node);
-  await recreateDisks(title, missing, snapshot, hostShell, context);
+  if (missing.length > 0) await recreateDisks(title, missing, snapshot, hostShell, context);
+  else
+    await context.record({
+      type: 'warned',
+      subject: title,
+      headline: `its rollback to ${snapshot} did not finish; repeating it`,
+      advice: '',
+    });
   const job = await finishGuestJob({ hostShell, guest }, context, repairSnapshotArgv(guest, snapshot, 'roll-back-and-start'));
   if (job.kind === 'succeeded') return handBackToHa(title, changes, context);
   const headline = `its rollback has failed again${job.kind === 'failed' ? `: ${job.cause}` : ''}`;
   await context.record({ type: 'warned', subject: title, headline, advice: "check the guest's task log in Proxmox VE" });
+}
+
+/** A rollback that the administrator has begun is theirs to complete, because it may have been meant for another snapshot. */
+async function warnOfMissingDisks(guest: GuestFacts, title: string, context: RunContext): Promise<void> {
+  const snapshot = valueOrDefault(guest.config, undefined)?.snapshots?.filter(isProxrollSnapshot).at(-1);
+  if (snapshot === undefined) return;
+  const missingDisks = await listMissingDisks(listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell), snapshot);
+  if (missingDisks.length === 0) return;
+  const completion = formatRollbackCompletion({ ...buildStoppedChange({ ...guest, title }), missingDisks }, snapshot);
+  await context.record({
+    type: 'warned',
+    subject: title,
+    headline: `a rollback has removed ${missingDisks.join(', ')}, so do not delete any of its snapshots`,
+    advice: `to go back to ${snapshot} once the pool has room, ${completion}`,
+  });
 }
 
 /** The journal of a run is kept for as long as the damage that it has left is open. */

@@ -13,6 +13,7 @@ import { readZfsSnapshotsWithHolds } from './zfs-volumes.ts';
 
 export interface ManualRollbackFacts {
   readonly storages?: RollbackStorageVerdict;
+  readonly isOnThinPool?: boolean;
   readonly zfs?: readonly ZfsSnapshot[];
 }
 
@@ -25,17 +26,21 @@ export async function readManualRollbackFacts(step: MachineStep, snapshot: strin
       assessRollbackOnStorages(current, snapshot),
       readZfsSnapshotsWithHolds(current.guest, current.storages, snapshot),
     ]);
-    facts = { storages, zfs };
+    facts = { storages, zfs, isOnThinPool: current.storages.some(({ row }) => row?.plugin === 'lvmthin') };
   });
   return facts;
 }
 
-export function describeRollbackPreconditions(snapshot: string, { storages, zfs = [] }: ManualRollbackFacts): string {
+export function describeRollbackPreconditions(snapshot: string, { storages, zfs = [], isOnThinPool }: ManualRollbackFacts): string {
   const blockers = listRollbackBlockers(zfs, snapshot);
   const clones = blockers.flatMap((newer) => newer.clones ?? []);
   const held = blockers.filter(({ isHeld, holds = [] }) => isHeld === true && holds.length === 0).map(formatZfsSnapshot);
   return [
     ...(storages?.kind === 'not-ready' ? [`a rollback cannot finish, and may remove a disk, while ${storages.why}`] : []),
+    // The commands may be typed weeks later.
+    ...(isOnThinPool === true && storages?.kind !== 'not-ready'
+      ? ["a rollback removes the guest's disk if its thin pool is full or above LVM's threshold, so check that first"]
+      : []),
     ...(storages?.kind === 'newer-snapshots' && blockers.length === 0 ? ['a rollback needs its newer snapshots to be deleted first'] : []),
     ...(clones.length === 0 ? [] : [`a rollback needs these clones of newer snapshots to be destroyed first: ${formatShortList(clones)}`]),
     ...(held.length === 0 ? [] : [`a rollback needs the holds on ${formatShortList(held)} to be released first`]),

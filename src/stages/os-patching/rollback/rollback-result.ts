@@ -13,6 +13,7 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { describeDiscardedWrites } from './rollback-facts.ts';
 import { findDoubt } from '../../../engine/machines/remaining-work.ts';
+import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 
 const guestIsDown: readonly string[] = ['the guest does not start or answer'];
@@ -42,7 +43,10 @@ export async function concludeGuestFailure(
   const worksAgain = code === undefined || isStepOfKind(last, 'drop-snapshot');
   if (worksAgain || !isRolledBackToSnapshot(last, context.state())) {
     await rejectVersionsOfFailedUpgrade(last, context, !worksAgain);
-    return { notes: findDoubt(last.node, context.state()) === undefined ? [] : [describeDiscardedWrites(last, context)] };
+    // The update is still due once a later run, or the administrator, has completed the rollback.
+    const blame =
+      last.guest !== undefined && findUnfinishedRollback(context.state(), last.guest.vmid) !== undefined ? { isUpdateBlamed: true } : {};
+    return { notes: findDoubt(last.node, context.state()) === undefined ? [] : [describeDiscardedWrites(last, context)], ...blame };
   }
   const remaining = listObservedDamage(last, code, context);
   const isUpdateBlamed = !isDamageUnchanged('damage' in rollback ? rollback.damage : [], remaining);

@@ -95,16 +95,19 @@ test('prints the command that recreates a missing disk for as long as the pool i
   await site.nights.passNights();
   assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 1 }, site.program.log);
   await site.nights.passNights(2);
-  assert.doesNotMatch(await site.print('status'), /lvcreate/);
+  assert.match(await site.print('status'), /ct 101 \(web\): update failed/);
   assert.equal(site.describe(101).isPatched, false);
 });
 
 test('never deletes the only copy of a disk, even if the guest is unlocked and accepted', async () => {
   const site = await createSiteWithMissingDisk();
+  await site.nights.passNights();
+  assert.match(await site.print('changes'), /not before the guest runs, because .* the only copy of its disk/);
   site.program.world.guest(101).lock = undefined;
   await site.print('updates', '101', '--accept');
   await site.nights.passNights(3);
   assert.equal(site.describe(101).snapshots, 1);
+  assert.match(site.program.log, /a rollback has removed pve\/vm-101-disk-0, so do not delete any of its snapshots.* lvcreate -kn /);
 });
 
 test('leaves a guest with a missing disk alone while it has the lock of another task', async () => {
@@ -121,4 +124,28 @@ test('hands a guest back to HA once a later run has completed its rollback', asy
   await site.nights.passNights();
   const { world } = site.program;
   assert.deepEqual([site.describe(101).isUp, world.ha.manages(world.guest(101))], [true, true], site.program.log);
+});
+
+test('completes the rollback of a guest that its owner has unlocked', async () => {
+  const site = await createSiteWithMissingDisk();
+  site.program.world.guest(101).lock = undefined;
+  site.fillTo(50);
+  await site.nights.passNights();
+  assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 1 }, site.program.log);
+});
+
+test('tries again if the rollback fails after a later run has recreated the disk', async () => {
+  const site = await createSiteWithMissingDisk();
+  site.program.world.guest(101).failingSnapshotOperations.set('rollback', 1);
+  site.fillTo(50);
+  await site.nights.passNights();
+  assert.deepEqual([site.describe(101).hasDisks, site.describe(101).isUp], [true, false], site.program.log);
+  await site.nights.passNights();
+  assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 1 }, site.program.log);
+});
+
+test('warns of a full thin pool beside the commands for a kept snapshot, although it has room now', async () => {
+  const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: keep');
+  await site.nights.passNights();
+  assert.match(await site.print('status'), /a rollback removes the guest's disk if its thin pool is full or above LVM's threshold/);
 });
