@@ -66,8 +66,8 @@ api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fa
 appeared appears application applications applied applies apply applychanges applying approval approve approved approved-plans
 approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-status apt.conf apt_config
 arch architecture archive archive-space archive_prefix archives are args argument arguments argv arm arm-ha arm-wake-timer around
-array arrive arrived as ask asked asked-by askedatms asks assert assign assistant assume-yes async at at-once at-work atms
-attached attempt attempts attention attributes audit auth auth_insecure auth_insecure_client_key_type
+array arrive arrived as ask asked asked-by askedatms asks assert assign assistant assume-yes assumeno async at at-once at-work
+atms attached attempt attempts attention attributes audit auth auth_insecure auth_insecure_client_key_type
 auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed auth_insecure_keys_creatable
 auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets authentication authority
 authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-restart auto-submitted autoclean autofs automatic
@@ -94,7 +94,7 @@ choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up
 clear-groups cleared clears client client-authentication client-timeout clients clients-since-snapshot clipboard clock clocks
 clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-network cluster.fw cluster.held
 cluster.unready cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation collect collection
-collector.textfile.directory column combine come comes comm command command-line command-only commandfailederror commands
+collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror commands
 commandtimeoutsms.file commas common community community-script community-scripts compare compared compares compareversions
 comparing complete completed completes completion completions component components compose compress concat conf config
 config-files config-names config.image config.yaml config_version configs configuration configure configured configuredlinks
@@ -110,109 +110,109 @@ daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboa
 datacenter datacenter.cfg datallowconn datastore datastore.prune datastores datcollate datcollversion date dates datname day days
 db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest
 deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring
-debian-based debian_frontend debug decide decide-again decides decision decisions declared declined deep default defaults defined
-degraded degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny departure depend
-dependant dependants dependencies dependency depends deploy described describes description despite destroy destroyed destructive
-detached detail details detected determine determined device device-roles device-stats devices devmgr df did die diff differ
-differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid disable
-disabled disables disabling disagree disarm disarmed discard discarded disconnected disconnects discord discovery discovery_portal
-disk disk-migration diskfullerror diskless disks disrupt disruption disrupts dist dist-upgrade distro-info-data disturbed dkms dl
-dm dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt
-doubtful dovecot dovecot-core down downgrade downgraded download download-only downloaded downloading downloads downstream
-downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query drain drain.deadline drain.no-target drain.refused drained draining drains
-drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry
-dry-run dsa due duke dumb dump duplicate durations during dynamic e eacces each earlier early earned ec ec_paramgen_curve
-ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi egg eight eiq eisdir
-either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en en-gb enable enabled
-enabled-runtime enabling encrypted end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled ensurepip
-enter entering enterprise entries entry entrypoint env environment environments eof eol eol-lts eol-server epoch epochnum eq eqs
-equals err err-data err-truncated error error-on errors esac essential established estimate estimated esxi etc ether etimes
-evacuate evacuated evacuating eval even event events ever every everything evidence exactly example exceed exceeded exceeds except
-exclude exclude-dir exclude-path excluded excludedpaths excludes exclusion exe exec execcondition execmaincode
-execmainstarttimestamp execmainstatus execstart executable execute executed executes executing exist exists exit exitcode exited
-expand expands expect expected expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters
-exposes ext4 extendedkeyusage extension extensions external extfile extra extra-time f f6 f77379a8490b408bbe5f6940505a777b fabrics
-fact facts fail failback failed failed-elsewhere failed-kernel failed-service failed-starts failed-unchanged failed-units
-failedunits failing fails failsafe failure failures fall fallback falls false far faster fat fault faults feature features fedora
-fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi figures file file-server filename
-files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter
-find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes fired firewall firing firmware first
-first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder folders
-follow follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
-force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
-form-data form-string format found found-done four fourth fragmentpath free free-space freeze freezes fri friday from frozen fs
-fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function further fuse g g-s garbage gate gateway
-gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given
-gives giving glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse
-gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64
-grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards
-guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved
-guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.lost guest.stays
-guest.unresponsive guestlisterror guests guests-after guests.canaries guests.patch guests.policy guests.policy.all guests.probed
-guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved
-ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had
-hademptyplan half half-installed halt hamigrate hand handing handler handling handover handshake hang hangs haos happen happened
-happening happens hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header
-headers heading heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy
-held held-packages held-up help here hex hibernated hidden high history hit hold hold_paths holder holds home home-assistant-os
-homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent
-hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours
-household.yaml how hp hrs http httprequesterror https hugepages hung hup i i386 i915 id id_ed25519 id_like id_net_name identified
-identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit
-import imported impossible in in-flight in-progress in-use inactive inactiveexittimestamp include include-system-site-packages
-includes incompatible incomplete inconsistent index index+1 indexes indextargets indirect info information information_source
-informational ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect
-inspected inst install installation installed installed.find installed.includes installed.known installed.value installed_version
-installedpackagesquery installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface
-interfaces interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory
-inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running
-is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue
-issued issuer issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal
-journal_stream journalctl journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back
-keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin kernel-pinned
-kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage
-kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools
-key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts knownvalue
-knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check last-copy
-last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node lead-nodes
-lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets level levels
-lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
-limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
-limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linked links
-linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files
-list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live
-live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub
-loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local
-local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked locks lockwait log
-log-read logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer longest longoffset look
-looks loop loopback lose loses loses-quorum lost lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm
-lrm-blocked lrm_status ls lsblk lstart lt lu lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup
-lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-version machines
-machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer maintainers maintenance
-maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
-manage managed management manager manager_status managers manages manual manually manualnode many many_objects_per_pg map
-mapped-resource-info mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto mark-decided marked marks masked
-master match matchall matched matches matching matters max max-protected-backups max-time max_mds max_workers maxdepth maximum
-maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum mdd mds mds_cache_oversized mds_client_recall
-mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable member members membership memory
-memory_reserve_percent memorybytes memtotal menu merge mergedconfig mergerfs mess message message_id messages meta metadata
-metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle
-might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration migrations milliseconds min
-min_mon_release min_size mindepth mins minute minutes mirror mirrors misplaced missed missing missing.has missingfacterror
-mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules modules-3.11.txt moment mon mon_clock_skew
-mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status
-mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath
-multipathd must muted mv my n name name-server named namei namely nameopt names namescves narrowed-hook nas ne nearly necessary
-need needed needed_kib needrestart needrestart-ver needs needs-operator needs-repair needsrestart negative neighbour neither
-nesting net net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates neverautoremove
-new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots newest newest-on-zfs newkey newly next next-boot
-next-run next-schedule next_entry nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run no-all-versions
-no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager
-no-quorum no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey
-no_sigdump no_signame no_version noauto noautoscale nobackfill nobody nocanonicalize node node-affinity node-health node-id
-node-maintenance node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes
-nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings noin
-non-default non-loopback none nonemptylines noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim
+debian-based debian_frontend debug debuglevel decide decide-again decides decision decisions declared declined deep default
+defaults defined degraded degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny
+departure depend dependant dependants dependencies dependency depends deploy described describes description despite destroy
+destroyed destructive detached detail details detected determine determined device device-roles device-stats devices devmgr df did
+die diff differ differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg
+dirid disable disabled disables disabling disagree disarm disarmed discard discarded disconnected disconnects discord discovery
+discovery_portal disk disk-migration diskfullerror diskless disks disrupt disruption disrupts dist dist-upgrade distro-info-data
+disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing domain done
+doors doubt doubtful dovecot dovecot-core down downgrade downgraded download download-only downloaded downloading downloads
+downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query drain drain.deadline drain.no-target drain.refused drained
+draining drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain
+dropped-hook dry dry-run dsa due duke dumb dump duplicate durations during dynamic e eacces each earlier early earned ec
+ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi egg
+eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en en-gb
+enable enabled enabled-runtime enabling encrypted end end-of-support ended ending ends enforcing enlarge enoent enotdir enough
+enrolled ensurepip enter entering enterprise entries entry entrypoint env environment environments eof eol eol-lts eol-server
+epoch epochnum eq eqs equals err err-data err-truncated error error-on errors esac essential established estimate estimated esxi
+etc ether etimes evacuate evacuated evacuating eval even event events ever every everything evidence exactly example exceed
+exceeded exceeds except exclude exclude-dir exclude-path excluded excludedpaths excludes exclusion exe exec execcondition
+execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes executing exist exists exit
+exitcode exited expand expands expect expected expects expire expired expires explain export exporter exporter-flag
+exporter_build_info exporters exposes ext4 extendedkeyusage extension extensions external extfile extra extra-time f f6
+f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-service
+failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback falls false far
+faster fat fault faults feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer
+fewest fi figures file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems
+filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished
+finishes fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing
+flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids
+force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable
+foresee foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space
+freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function
+further fuse g g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost
+gi gib git give give-up give_up given gives giving glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going
+gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub
+grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off
+guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported
+guest-left guest-locks guest-moved guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving
+guest.lost guest.stays guest.unresponsive guestlisterror guests guests-after guests.canaries guests.patch guests.policy
+guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-ignored ha-leaving ha-maintenance ha-managed
+ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended
+ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand handing handler handling handover handshake hang
+hangs haos happen happened happening happens hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted
+hassos have he head header headers heading heading.replace headline heal healed healing heals health health_err health_ok
+health_warn healthchecks healthy held held-packages held-up help here hex hibernated hidden high history hit hold hold_paths
+holder holds home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop
+host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests
+hostshell hour hours household.yaml how hp hrs http httprequesterror https hugepages hung hup i i386 i915 id id_ed25519 id_like
+id_net_name identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
+images.filter implicit import imported impossible in in-flight in-progress in-use inactive inactiveexittimestamp include
+include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes indextargets indirect info
+information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease
+insecure inside inspect inspected inst install installation installed installed.find installed.includes installed.known
+installed.value installed_version installedpackagesquery installing installs installtime instead instructions int intel
+intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
+interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active
+is-failed is-system-running is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated
+isownreboot isroutine issue issued issuer issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join
+joined journal journal_stream journalctl journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all
+keep-back keep-downloaded-packages keep-kernel keeps keepsrunning kept kernel kernel-core kernel-errors kernel-log kernel-pin
+kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors
+kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec
+kexec-tools key keyid keyout keyring keyrings keys keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts
+knownvalue knows kubernetes-drain kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check
+last-copy last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all le lead lead-node
+lead-nodes lead_days lead_node leads least leave leaves leaving left left-to-ha leftover leftovers legacy length less let lets
+level levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit
+limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent
+limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger
+link linked links linstor linux linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers
+list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot
+little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value
+loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned
+loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked
+locks lockwait log log-read logfiles logged logger logging login loginctl logins loglevelmax logs lone long long-term longer
+longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command lost-start lost_agent_lock lower
+lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lt lu lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc
+lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine
+machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror mainpid maintainer
+maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes
+makestep making man manage managed management manager manager_status managers manages manual manually manualnode many
+many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto
+mark-decided marked marks masked master match matchall matched matches matching matters max max-protected-backups max-time max_mds
+max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum mdd mds
+mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable
+member members membership memory memory_reserve_percent memorybytes memtotal menu merge mergedconfig mergerfs mess message
+message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error
+mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration
+migrations milliseconds min min_mon_release min_size mindepth mins minute minutes mirror mirrors misplaced missed missing
+missing.has missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules modules-3.11.txt
+moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more
+most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much
+multipart multipath multipathd must muted mv my n name name-server named namei namely nameopt names namescves narrowed-hook nas ne
+nearly necessary need needed needed_kib needrestart needrestart-ver needs needs-operator needs-repair needsrestart negative
+neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates
+neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots newest newest-on-zfs newkey newly
+next next-boot next-run next-schedule next_entry nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run
+no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
+no-options no-pager no-quorum no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash
+no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity
+node-health node-id node-maintenance node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs
+nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings
+noin non-default non-loopback none nonemptylines noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim
 nosuffix not not-after not-allowed-nodes not-approved not-back not-due not-enabled not-enrolled not-excluded not-found not-here
 not-installed not-mounted not-now not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template
 nothing nothing-to-do nothing-to-report notice notieragent notification notifications notify notime notmounted noup nouveau now
@@ -276,7 +276,7 @@ release-packages release-sources release-space release-sysctl release-unfinished
 release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remember
 remember-guest remote removable removals remove remove-job remove_job removed removed-packages removes removing remv rename
 renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing
-repairs repeat repeat-maintenance-request repeated repeats replace replaced replaced-programs replaces replacing replica
+repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces replacing replica
 replica-migration replicas replicate replicated replication replication.cfg repo_uri repoid repoquery report report-exit-code
 report-failure reported reportformat reporting reports repositories repository req reqopt request request-again request-ha-move
 request-ha-state request.env request_start request_start_balance request_stop requested requesting requests require
@@ -298,13 +298,13 @@ schedules schemas scope scrape scrape_configs scraped scrapes script scripts scr
 secrets section secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects
 self-signed selinux send sendmessage sends sent separate separately series serve served server serverauth servers serves service
 service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
-setenv setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum share
-shared shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold
+setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
+share shared shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold
 showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig
 sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate
-simulated since single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines skips slapd
-slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps
-snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket
+simulated since single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips
+slapd slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp
+smtps snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket
 sockets soft soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise
 sorted source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped
 spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srv
@@ -328,37 +328,37 @@ text.split textquery than that thaw thawed the their theirs them themselves then
 thin_pool_autoextend_threshold thinpool thinpools third third-party this those three threshold through throw throws thu thursday
 tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers
 timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to to_jsonb today together token
-told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools total touch
-towards tr tracking tracks traffic transfers transient transport trap treated tree trial trial.failed trial.list trial.sources
-tried tries trigger triggeredby triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try
-try-kernel trying tteck tue tuesday tunnel turn turns twelve twice two two-factor two-node two_node tx1 type typeconfig types
-typical typo tz tzif u u+x uap uas ubuntu ucf-dist ucsta udev udevadm udp udpports uefi ui uid ulimit umask un unable uname
-unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised unavailable
-unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear unconfirmed
-undecided undef undeletable under under-way understood undo undo.failed undoes undoing undone undrain undrain.not-ready unexpected
-unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end
-unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlimited unlisted unload unlock unlock-and-remove
-unlocks unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel
-unpinned-interfaces unprivileged unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror
-unrecognised unrecorded-kill unsafe unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until
-until-acting until-resumed untilms untold untried unusable unused unverified up up-again up-to-date update update-app
-update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand updated
-updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink
-upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used used-approval.json
-usedbyrefreservation user userrefs users userspacetimestampmonotonic uses using usr usual usually usw utc utc0 utf-16 utf-16le
-utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor venv venv-system
-venv-user verbose verification verified verify verifying version version_codename version_id versions veth vga vgname vgpu view
-virtiofs virtual visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg
-void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump vzdump.conf
-vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits
-wake-at wake-server want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog watched
-watching way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down
-were what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose
-why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks
-with-new-pkgs with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand
-withhold within without without-effect word words words.push work work-left work-remaining work.postponed worked worker workers
-working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong wrote www x
-x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
+told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools top-most
+total touch towards tpm tr tracking tracks traffic transaction transfers transient transport trap treated tree trial trial.failed
+trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles true truenas truncated trust trust-model
+trusted trusts try try-kernel trying tteck tue tuesday tunnel turn turns twelve twice two two-factor two-node two_node tx1 type
+typeconfig types typical typo tz tzif u u+x uap uas ubuntu ucf-dist ucsta udev udevadm udp udpports uefi ui uid ulimit umask un
+unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised
+unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear
+unconfirmed undecided undef undeletable under under-way understood undo undo.failed undoes undoing undone undrain
+undrain.not-ready unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage
+unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlimited unlisted
+unload unlock unlock-and-remove unlocks unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin
+unpin-kernel unpinned-interfaces unprivileged unprotected unproven unreachable unread unread-changelog unreadable
+unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset unset-group unsetting unstable unsuitable
+unsupported untested until until-acting until-resumed untilms untold untried unusable unused unverified up up-again up-to-date
+update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts
+updatecommand updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading
+upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used
+used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses using usr usual usually usw utc utc0
+utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor
+venv venv-system venv-user verbose verification verified verify verifying version version_codename version_id versions veth vga
+vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist
+vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump
+vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting
+waits wake-at wake-server want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog
+watched watching way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went
+went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who
+whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node
+with-local-disks with-new-pkgs with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld
+withheldcommand withhold within without without-effect word words words.push work work-left work-remaining work.postponed worked
+worker workers working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong
+wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
 xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped
 zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
 `;
@@ -472,38 +472,38 @@ forcestop forever fork formataptsize formatcandidate formatted fpu fragment free
 fuseblk fusemountsquery fwbr fwln fwpr general generic genuineintel getarchivefilename getawaitedmachine getcachefreebytes getty
 gid gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted handle hard
 hasintervals hastart hastop hc hcd hd hda helper heuristics hi highest hits holders hpsa huge hut hw hyper i0 i386 ib ice ide ids
-ie ieee ifindex ifname ig ii imgdel immediate implementer implementing included inet inet6 infiniband ing inhibitor initialize
-initializing initiate initscript inode installkind installpackages insufficient integrity intermediate iohits ionice ipcc irq
-isall isbalancer isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin isstoppedfor
-istakendownbyrun itw ivshmem iwl ixgbe jar java jenkins jobid kcur keepsmachineoutofservice keepsnodeinhamaintenance keptback kmg
-kmod knet ko ksta kthreadd kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft lib2to3 lib32 libc libceph
-libjvm libphp8 libproxmox libpve librados library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo listchanges
-listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes listvalues listvmids lms loading locale locales
-lockd lockedby lockup logical logrotate lookup lowest lpfc lr lrwxr lv lvm2 lxcfs lzo lzop macros main malformed manpage mask math
-maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions menuentry minimal
-misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu
-multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout nextsync nfs4 nic nmw nn
-noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion oops
-opcode openpgp openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs packagems pae pam parallel
-parameters parts pattern pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver pl placements
-planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll postdrop poweroff
-preconditions preconfigure preferred prefixlen prefsrc preview printindextargets printpackagelist printsummary printuris privilege
-processed processor processors profile properly protection protectsrestartingosds protocol provider proxies prunes prunings pse
-pstart pull pushes pve2c pveapitoken pvenode pxe py python3 pyzfs qede qemu0 qla qsd quota r0 radeon rados randomizeddelayusec
-rank ranks rb rcu rdmsr rdwr realm rec reconnect recordcommand recoverable recursive recv redhat refcount refer regexp
-reinstalling reiserfs relatime releasechangedpattern remapped remedy remount remov removal removepackage removepackages renms
-reoffice reply reshape resolver resolving reswan resync retrieving revalidation rewolf rgw rip ro round rpi rpool rs rsync rt
-rtnetlink rtw runautoclean runclean rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr rwxrwxrwt rwxsstt san
-sas sata savevm scanning schema scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary selecting selection seq
-serror setupcon sfc sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3 smp snapshotting
-snapstate snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm
-stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient
-sum supportend survey svn swap swaptotal swtpm sym synchronize syncs syncsource synctarget t64 talloc tap tasklist tc tcon tcons
-tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit
-timezone timing ting tofixed tpmstate tpmstate0 traceback transaction transmit triggered ts tsc tun tx ucg uck udm udr ugw umount
-unauthorized unavail unconn uncorrect undersized unified unifises uninitialized unique unmet unpack unrecognized unsigned
-upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil uxg v252 v3 v5 values valuesonly vd verb
-verifications vfat vfio vg via virbr virt virtio virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid
-votequorum wave waves we webhooks weekends wicked wiki wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp
-zst zz
+ie ieee ifindex ifname ig ii imgdel immediate implementer implementing inbound included incoming inet inet6 infiniband ing
+inhibitor initialize initializing initiate initscript inode installkind installpackages insufficient integrity intermediate iohits
+ionice ipcc irq isall isbalancer isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin
+isstoppedfor istakendownbyrun itw ivshmem iwl ixgbe jar java jenkins jobid kcur keepsmachineoutofservice keepsnodeinhamaintenance
+keptback kkmgt kmg kmod knet ko ksta kthreadd kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft lib2to3
+lib32 libc libceph libjvm libphp8 libproxmox libpve librados library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo
+listchanges listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes listvalues listvmids lms loading
+locale locales lockd lockedby lockup logical logrotate lookup lowest lpfc lr lrwxr lv lvm2 lxcfs lzo lzop macros main malformed
+manpage mask math maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions
+menuentry minimal misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr
+msbyunit msr mt mtk mtu multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout
+nextsync nfs4 nic nmw nn noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain
+offlined oldversion oops opcode openpgp openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs
+packagems pae pam parallel parameters parts pattern pbstest pcie peering peers permitted persistent pf pgmap phasing
+pkgproblemresolver pl placements planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth
+pmstatus poll postdrop poweroff preconditions preconfigure preferred prefixlen prefsrc preview printindextargets printpackagelist
+printsummary printuris privilege proceeding processed processor processors profile properly protection protectsrestartingosds
+protocol provider proxies prunes prunings pse pstart pull pushes pve2c pveapitoken pvenode pxe py python3 pyzfs qede qemu0 qla qsd
+quota r0 radeon rados randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec reconnect recordcommand recoverable recursive
+recv redhat refcount refer regexp reinstalling reiserfs relatime releasechangedpattern remapped remedy remount remov removal
+removepackage removepackages renms reoffice reply reshape resolver resolving reswan resync retrieving revalidation rewolf rgw rip
+ro round rpi rpool rs rsync rt rtnetlink rtw runautoclean runclean rundistupgrade runner runpostinvokehook runremove runsimulation
+rw rwxr rwxrwxrwt rwxsstt san sas sata savevm scanning schema scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp
+secondary selecting selection seq serror setupcon sfc sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb
+smb2 smb3 smp snapshotting snapstate snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell
+spoke sqv sr srpm stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed
+subtype sufficient sum supportend survey svn swap swaptotal swtpm sym synchronize syncs syncsource synctarget t64 talloc tap
+tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts
+timerdelayquery timerunit timezone timing ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit triggered ts tsc
+tun tx ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises uninitialized unique unmet
+unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil uxg v252 v3
+v5 values valuesonly vd verb verifications vfat vfio vg via virbr virt virtio virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate
+vncproxy vncshell vnn vol volid votequorum wave waves we weak webhooks weekends wicked wiki wl worker world writers wrmsr x86 xe
+xfs xhci xml xr xst xvd xx xxx zl zp zst zz
 `;
