@@ -64,9 +64,9 @@ export function restoreSystem({ guest, disk }: PoolVolume, snapshot: string): vo
 function createVolume({ volume, bytes }: SimGuestDisk, thickDataBytes: number | undefined): SimVolume {
   // The volume ID of a linked clone has its base before a slash.
   const name = volume.split('/').at(-1) ?? volume;
-  return thickDataBytes === undefined
-    ? new SimVolume(name, bytes, 0)
-    : new SimVolume(name, thickDataBytes, Math.max(thickDataBytes, bytes));
+  if (thickDataBytes === undefined) return new SimVolume(name, bytes, 0);
+  // ZFS also reserves room for a thick zvol's metadata.
+  return new SimVolume(name, thickDataBytes, Math.ceil((Math.max(thickDataBytes, bytes) * 65) / 64));
 }
 
 /** A world's description, or a test, lists snapshots without running the storage's commands. */

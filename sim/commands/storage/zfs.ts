@@ -72,7 +72,7 @@ function printList(process: SimProcess, { path, volume }: Dataset): number {
     ...{ userrefs: holds.length, clones: clones.join(',') || '-' },
   }));
   const bookmarks = volume.bookmarks.map(({ name, serial }) => ({ type: 'bookmark', name: `${path}#${name}`, createtxg: serial }));
-  const rows: readonly Readonly<Record<string, string | number>>[] = [...bookmarks, ...snapshots]
+  const rows: readonly Readonly<Record<string, string | number>>[] = [...snapshots, ...bookmarks]
     .filter(({ type }) => readList('-t').includes(type))
     .sort((a, b) => a.createtxg - b.createtxg);
   for (const row of rows)
