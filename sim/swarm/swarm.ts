@@ -14,6 +14,7 @@ import { restoreKernelDamage } from '../faults/regression.ts';
 import { listServedStorageIds, restartsWithout } from '../faults/restart-damage.ts';
 import type { SeededRandom, RandomStream } from '../runtime/random.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../runtime/shell.ts';
+import { makePoolsMisbehave } from './pool-faults.ts';
 import { rollbackHabits, type RollbackHabitName } from './rollback-habit.ts';
 import { drawEventFaults, eventFaultsSchema, formatEventFaults, type EventFaults } from './event-faults.ts';
 import { allFaultKinds, basicFaultKinds, independentFaultKinds, injectRandomFault, pickDurationMs } from './fault-draws.ts';
@@ -29,6 +30,8 @@ export interface FaultSwarm extends OperatorHabits {
   readonly absenceMs?: number;
   /** If true, some of the first snapshots, deletions and rollbacks fail halfway. */
   readonly snapshotsFail?: boolean;
+  /** If true, the pools under guests fill up or become unhealthy for a while, and other tools add to ZFS volumes. */
+  readonly poolsMisbehave?: boolean;
   /** If true, up to two guests lose a service, their resolver or their backup storage after their next restart. */
   readonly restartsDamage?: boolean;
   /** Faults that follow events of the run instead of arriving at random times. */
@@ -57,6 +60,7 @@ export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   return {
     ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
     ...(random.stream('swarm snapshots fail').chance(0.3) ? { snapshotsFail: true } : {}),
+    ...(random.stream('swarm pools misbehave').chance(0.5) ? { poolsMisbehave: true } : {}),
     ...(random.stream('swarm restarts damage').chance(0.25) ? { restartsDamage: true } : {}),
     kinds: [...first, ...later].sort(),
     everyMs: isCalm ? 1_800_000 : stream.pick([45_000, 120_000, 480_000]),
@@ -80,11 +84,12 @@ export function formatFaultSwarm({
   callChance,
   absenceMs,
   snapshotsFail,
+  poolsMisbehave,
   restartsDamage,
   after = {},
 }: FaultSwarm): string {
   const absence = absenceMs === undefined ? '' : `; away for ${absenceMs / 3_600_000} h after a snapshot`;
-  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}${snapshotsFail === true ? '; snapshots fail' : ''}${restartsDamage === true ? '; restarts do damage' : ''}${formatEventFaults(after)}`;
+  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}${snapshotsFail === true ? '; snapshots fail' : ''}${poolsMisbehave === true ? '; pools misbehave' : ''}${restartsDamage === true ? '; restarts do damage' : ''}${formatEventFaults(after)}`;
 }
 
 /** Parses the `chance` key of a scenario file. */
@@ -95,6 +100,7 @@ export const faultSwarmSchema = z
     'calls-fail': z.number().min(0).max(1).default(0),
     absence: timeSpanSchema.optional(),
     'snapshots-fail': z.boolean().optional(),
+    'pools-misbehave': z.boolean().optional(),
     'restarts-damage': z.boolean().optional(),
     after: eventFaultsSchema.optional(),
     timer: z.boolean().optional(),
@@ -111,6 +117,7 @@ export const faultSwarmSchema = z
     callChance: fields['calls-fail'],
     ...omitUndefined({
       snapshotsFail: fields['snapshots-fail'],
+      poolsMisbehave: fields['pools-misbehave'],
       rollsBack: fields['rolls-back'],
       takesRollbacks: fields['takes-rollbacks'],
       restartsDamage: fields['restarts-damage'],
@@ -126,7 +133,7 @@ export function serializeFaultSwarm(swarm: FaultSwarm): z.input<typeof faultSwar
     every: `${everyMs}ms`,
     'calls-fail': callChance,
     ...omitUndefined({ 'snapshots-fail': swarm.snapshotsFail, 'rolls-back': swarm.rollsBack, 'restarts-damage': swarm.restartsDamage }),
-    ...omitUndefined({ 'takes-rollbacks': swarm.takesRollbacks }),
+    ...omitUndefined({ 'takes-rollbacks': swarm.takesRollbacks, 'pools-misbehave': swarm.poolsMisbehave }),
     ...(absenceMs === undefined ? {} : { absence: `${absenceMs}ms` }),
     ...omitUndefined({ after, timer, 'starts-over': startsOver, 'accepts-plans': acceptsPlans, 'resumes-now': resumesNow, edits }),
   };
@@ -156,6 +163,7 @@ export function startFaultSwarm(
   };
   next();
   if (swarm.snapshotsFail === true) makeSnapshotOperationsFail(context);
+  if (swarm.poolsMisbehave === true) makePoolsMisbehave(context, isOver);
   if (swarm.restartsDamage === true) makeRestartsDoDamage(context);
   // Commands that change something fail ten times as often, because a failure there is more dangerous.
   const shouldFail = ({ commands }: ShellCall): boolean =>

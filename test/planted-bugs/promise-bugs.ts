@@ -167,6 +167,16 @@ config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }`,
     ports: withStrayCommand({ before: /delsnapshot 120/, on: 'pve2', argv: ['lvremove', '-f', 'pve/vm-120-disk-0'] }),
   },
   {
+    invariant: 49,
+    bug: "LVM's threshold is not read before a rollback",
+    scenario: `world: three-nodes\ndue: []\nstorages: { thin: { type: lvmthin } }\nnodes: { pve2: { thin-threshold: 80 } }
+guests: { 120: { kind: lxc, name: shop, on: pve2, storage: thin, inside: { pending: [{ name: nginx, from: '1', to: '2' }], failing: [nginx] } } }
+config: { guests: { patch: { 120: { name: shop, snapshot: true } } } }
+do: [{ when: apt upgrade begins in guest 120, storage: thin, on: pve2, used-percent: 82 }]`,
+    ports: (real) =>
+      withRewrittenOutput(real, (_command, { stdout }) => stdout.replace('autoextend_threshold=80', 'autoextend_threshold=100')),
+  },
+  {
     invariant: 23,
     bug: 'a share from fstab is taken for a local folder',
     scenario: `${oneNodeDue}nodes: { pve3: { files: { /etc/fstab: '10.99.0.12:/films /srv/films nfs _netdev 0 0' } } }

@@ -17,7 +17,7 @@ import {
 import { addBackupSettings } from './backups.ts';
 import { useSelectors } from './selectors.ts';
 import { addNegativeHaRules, offerPve93 } from './proxmox.ts';
-import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter } from './underneath.ts';
+import { addFstabShare, addFullPools, addQdeviceRouter, addStorageRouter, addTightPools } from './underneath.ts';
 import type { SeedWorld } from './world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, NodeSpec, PackageSpec, UpdateCommandSpec } from '../../sim/world/spec.ts';
 import { addUpdatesThatMayNeedRestart, chooseFixRestarts, restartAfterEveryUpgrade } from './restarts.ts';
@@ -474,6 +474,11 @@ const settings: Readonly<Record<string, Setting>> = {
   'a router to a storage': { chance: 0.12, set: addStorageRouter },
   'a share from fstab': { chance: 0.2, set: addFstabShare },
   'full pools': { chance: 0.15, set: addFullPools },
+  'tight pools': {
+    chance: 0.4,
+    suits: ({ world }) => Object.values(world.guests ?? {}).some(({ inside }) => inside !== undefined),
+    set: addTightPools,
+  },
   new_kernel_series_days: {
     chance: 0.2,
     set: (drawn, stream) =>

@@ -50,17 +50,45 @@ export function addFstabShare(drawn: SeedWorld, stream: RandomStream): SeedWorld
     : setPolicies({ ...drawn, world }, [...(server === undefined ? [] : [server]), ...consumers], 'shutdown');
 }
 
-/** Moves some of the guests that proxroll can enter to a thin pool, whose data or metadata is nearly full on some nodes. */
+/** Moves some of the guests that proxroll can enter to a thin pool, whose data or metadata is nearly full, or near LVM's threshold, on some nodes. */
 export function addFullPools(drawn: SeedWorld, stream: RandomStream): SeedWorld {
   const moved = listPlainGuests(drawn).filter(([, { inside }]) => inside !== undefined && stream.chance(0.7));
   const nodes = mapNodes(drawn, (node) => ({
     ...node,
     storageRoom: { ...node.storageRoom, thin: { totalBytes: 150 * GiB, freeBytes: stream.pick([0, MiB, 1100 * MiB, 5 * GiB, 80 * GiB]) } },
     thinMetadataPercent: { thin: stream.pick([3, 3, 60, 99]) },
+    ...stream.pick([{}, {}, { thinThreshold: 80 }, { thinThreshold: 97 }, { thinThreshold: 70, thinProfileThreshold: { thin: 99 } }]),
   }));
   const guests = { ...drawn.world.guests, ...Object.fromEntries(moved.map(([vmid, guest]) => [vmid, { ...guest, storage: 'thin' }])) };
   const storages = { ...drawn.world.storages, thin: { type: 'lvmthin', content: 'images,rootdir' } };
   return setPolicies({ ...drawn, world: { ...drawn.world, nodes, guests, storages } }, moved, 'shutdown');
+}
+
+/** Moves the guests that proxroll can enter to a pool that has room for only a few of their updates, which are large and often break them. */
+export function addTightPools(drawn: SeedWorld, stream: RandomStream): SeedWorld {
+  const type = stream.pick(['lvmthin', 'lvmthin', 'zfspool']);
+  const moved = listPlainGuests(drawn).flatMap(([vmid, guest]): readonly GuestEntry[] => {
+    if (guest.inside === undefined) return [];
+    const large = { name: 'gitlab-runner', from: '18.1.0-1', to: '18.2.0-1', bytes: stream.pick([20, 200, 450]) * MiB };
+    const failing = [...(guest.inside.failing ?? []), ...(stream.chance(0.4) ? [large.name] : [])];
+    const inside = { ...guest.inside, pending: [...(guest.inside.pending ?? []), large], failing };
+    const isThick = type === 'zfspool' && guest.kind !== 'lxc' && stream.chance(0.5);
+    return [[vmid, { ...guest, storage: 'tight', inside, ...(isThick ? { thickDataBytes: GiB } : {}) }]];
+  });
+  const nodes = mapNodes(drawn, (node) => ({
+    ...node,
+    storageRoom: { ...node.storageRoom, tight: { totalBytes: 40 * GiB, freeBytes: stream.pick([3, 5, 9]) * GiB } },
+    ...stream.pick([{}, { thinProfileThreshold: { ...node.thinProfileThreshold, tight: stream.pick([80, 90]) } }]),
+  }));
+  const guests = { ...drawn.world.guests, ...Object.fromEntries(moved) };
+  const storages = { ...drawn.world.storages, tight: { type, content: 'images,rootdir' } };
+  const settings = drawn.config['guests'] as { readonly patch?: Readonly<Record<string, object>> };
+  const patch = Object.entries(settings.patch ?? {}).map(([key, entry]): readonly [string, object] => [
+    key,
+    moved.some(([vmid]) => vmid === key) ? { ...entry, snapshot: true } : entry,
+  ]);
+  const config = { ...drawn.config, guests: { ...settings, patch: Object.fromEntries(patch) } };
+  return setPolicies({ ...drawn, config, world: { ...drawn.world, nodes, guests, storages } }, moved, 'shutdown');
 }
 
 /** Lists the running guests that have no other role yet, and that HA does not manage. */
