@@ -199,6 +199,12 @@ export const proofCatalog = {
     variants: bothSuites,
     cost: { minutes: 5, cores: 1 },
   },
+  storage: {
+    usage: '[--only NAME,...] [--record]',
+    summary: 'compares the simulator with real LVM-thin and OpenZFS, and runs rollbacks and updates on them, in an emulated machine',
+    variants: [['trixie']],
+    cost: { minutes: 15, cores: 1, memoryGib: 1.5 },
+  },
   updates: {
     usage: 'DEB',
     summary: 'follows CVEs from pending to running, and shows a held, an excluded and an unreachable node',

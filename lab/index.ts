@@ -88,14 +88,14 @@ function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
   if (command === 'real-boots') return only.every((name) => realBootParts.some((part) => part === name));
-  if (command === 'compose') return true;
+  if (command === 'compose' || command === 'storage') return true;
   if (command === 'applications') return only.every((name) => Object.hasOwn(applicationCases, name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
 
 /** Downloads everything that needs the network, runs the command inside the namespaces, and always cleans up afterwards. */
 async function runOutsideNamespaces(request: LabRequest): Promise<number> {
-  if (!['selfcheck', 'up', 'loaders', 'quick-boot'].includes(request.command)) await access(request.deb);
+  if (!['selfcheck', 'up', 'loaders', 'quick-boot', 'storage'].includes(request.command)) await access(request.deb);
   const runs =
     request.command === 'prove'
       ? changeRuns
@@ -166,6 +166,9 @@ async function downloadProofDependencies(
     case 'outages':
     case 'schedules':
       await access(previous ?? (await buildPreviousReleasePackage()));
+      break;
+    case 'storage':
+      await (await import('./proofs/storage/prove.ts')).prepareStorageImage();
       break;
     case 'loaders':
     case 'quick-boot':

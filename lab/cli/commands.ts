@@ -32,6 +32,7 @@ import { proveRun } from '../proofs/nodes/prove-run.ts';
 import { proveRealBoots } from '../proofs/real-boots/prove.ts';
 import { proveRouters } from '../proofs/routers/prove.ts';
 import { runLabSelfCheck } from './selfcheck.ts';
+import { proveStorage } from '../proofs/storage/prove.ts';
 import { proveSoftReboot } from '../proofs/nodes/prove-soft-reboot.ts';
 import { proveFaultInCurrentLab } from '../proofs/trouble/runner.ts';
 import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
@@ -79,6 +80,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   page: provePage,
   updates: proveUpdates,
   loaders: (_labRun, { suite, record }) => proveLoaders(suite, record === true),
+  storage: proveStorage,
   'soft-reboot': proveSoftReboot,
   devices: proveDevices,
   certificates: proveCertificates,

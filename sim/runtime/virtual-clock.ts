@@ -34,6 +34,7 @@ export class VirtualClock implements Clock, SimTimers {
   readonly #pace: number | undefined;
   readonly #heap: TimerEntry[] = [];
   readonly #sleepers = new WeakMap<AbortSignal, Set<() => void>>();
+  readonly #holds: Promise<unknown>[] = [];
   #at: number;
   #order = 0;
   #waiting = 0;
@@ -95,6 +96,11 @@ export class VirtualClock implements Clock, SimTimers {
     };
   }
 
+  /** Keeps time still until real work has ended, such as a command in one of the lab's hosts. If it fails, `drive` throws its error. */
+  holdFor(work: Promise<unknown>): void {
+    this.#holds.push(work);
+  }
+
   /**
    * Advances time until `promise` settles, and returns its result.
    *
@@ -110,6 +116,7 @@ export class VirtualClock implements Clock, SimTimers {
     await Promise.resolve();
     for (let turn = 1; ; turn++) {
       await (turn % yieldEveryEvents === 0 ? yieldToEventLoop() : waitForIdle());
+      while (this.#holds.length > 0) await Promise.all(this.#holds.splice(0)).then(yieldToEventLoop);
       this.onIdle?.();
       if (settled) return promise;
       const entry = this.#next();
