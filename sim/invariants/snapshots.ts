@@ -1,5 +1,9 @@
 /** Checks which guests get snapshots, and that a run which has ended has removed or named each of them and each of their locks. */
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
+import { listGuestVolumes } from '../cluster/pools.ts';
+import { findThinVolumeRefusal } from '../cluster/thin-pool.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import { GiB } from '../world/spec.ts';
 import { readSnapshotDemand } from './configuration.ts';
 import { findFirstViolation, getConfigAt, type RunHistory } from './history.ts';
 
@@ -37,8 +41,17 @@ export function checkSnapshotsFollowConfig(history: RunHistory): string | undefi
     const guest = what === 'upgrade' ? world.guests.all.find(({ inside }) => inside?.name === node) : undefined;
     if (guest === undefined || snapshots.some(({ vmid, at }) => vmid === guest.vmid && at <= index)) return undefined;
     const demand = readDemand(guest.vmid, facts[index]?.atMs ?? 0);
-    return demand === 'none' || (demand === 'if-possible' && !guest.supportsSnapshots)
+    return demand === 'none' || (demand === 'if-possible' && (!guest.supportsSnapshots || lacksRoomForSnapshot(world, guest)))
       ? undefined
       : `${node} was upgraded without the snapshot that it is to get`;
   });
+}
+
+/** True if a pool, as the run has left it, would refuse the guest's snapshot after another GiB of writes. */
+function lacksRoomForSnapshot(world: RunHistory['world'], guest: SimGuest): boolean {
+  return listGuestVolumes(world, guest).some(({ type, storage, node, volume }) =>
+    type === 'lvmthin'
+      ? findThinVolumeRefusal(world.storages, storage, node, -GiB) !== undefined
+      : volume.reservedBytes > 0 && world.storages.getFreeBytes(storage, node) < volume.usedReservationBytes + GiB,
+  );
 }
