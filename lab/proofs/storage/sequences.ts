@@ -130,4 +130,8 @@ export const sequences: Readonly<Record<string, Sequence>> = {
       ...[subvol.list.replace('120', '999'), 'zpool list -H -o health none'],
     ],
   },
+  'zfs-suspended': {
+    setup: buildZfsPool('subvol-120-disk-0'),
+    steps: [subvol.snapshot, { kind: 'make-unhealthy' }, health, subvol.list, available, subvol.reservation, subvol.rollBack],
+  },
 };

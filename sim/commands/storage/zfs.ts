@@ -17,7 +17,7 @@ export function simulateZfs(process: SimProcess): number {
   const [pool = ''] = path.split('/');
   const isPool = world.storages.allowedOn(node).some(({ id, type }) => id === pool && type === 'zfspool');
   if (isPool && world.storages.getPool(pool, node).isUnhealthy)
-    return process.fail(1, `cannot open '${path}': pool I/O is currently suspended`);
+    return process.fail(1, `cannot open '${target}': pool I/O is currently suspended`);
   if (verb === 'get' && isPool && path === pool) return printProperties(process, { available: getAvailableBytes(process, pool) });
   const dataset = findDataset(process, path);
   if (dataset === undefined) return process.fail(1, `cannot open '${path}': dataset does not exist`);
