@@ -13,7 +13,6 @@ import {
   createUnparsableOutputError,
   type Query,
   type CommandOutputOrigin,
-  optionalQuery,
 } from '../core/query.ts';
 
 export interface OsRelease {
@@ -230,9 +229,8 @@ const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]>
     },
   );
 
-// A daemon that hangs must not make its machine, or that machine's node, count as unresponsive.
-export const dockerContainersQuery = optionalQuery(containersQuery('docker'));
-export const podmanContainersQuery = optionalQuery(containersQuery('podman'));
+export const dockerContainersQuery = containersQuery('docker');
+export const podmanContainersQuery = containersQuery('podman');
 
 /** Returns the latest journal warnings since the machine booted. */
 export const journalWarningsQuery: Query<string> = textQuery(
