@@ -99,7 +99,7 @@ export const trials: Readonly<Record<string, Trial>> = {
     setup: { type: 'zfspool', sizeMib: 1536, volumes: [buildVolume('vm-120-disk-0', true)] },
     guests: { 120: { ...buildGuest(80, true), config: { agent: '1' } } },
     // The update writes 320 MiB within its reservation, and about 280 MiB are then free.
-    ...{ faults: { [afterUpgrade]: useTo(78) }, content: 'changed', beforeAdvice: useTo(35) },
+    ...{ faults: { [afterUpgrade]: useTo(78) }, content: 'changed', beforeAdvice: useTo(50) },
   },
   'run-zfs-bookmark': {
     setup: subvolPool,
