@@ -257,13 +257,13 @@ function isDeleted(title: string, facts: readonly WorldLogEntry[]): boolean {
   return facts.some(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid === vmid);
 }
 
-export function capturePatchStates({ facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly MachinePatchState[] {
+export function capturePatchStates({ world }: Pick<RunHistory, 'world'>): readonly MachinePatchState[] {
   return [...world.nodes, ...world.allMachines].map((machine) => ({
     name: machine.name,
     pending: [...machine.apt.pending],
-    due: listDueUpdates(machine, { facts, world }),
+    due: listDueUpdates(machine, world),
     apt: machine.apt.copyLists(),
-    rejectionPins: listAllRejectionPins(machine, { facts, world }),
+    rejectionPins: listAllRejectionPins(machine, world),
     runningKernel: machine.runningKernel,
     nextKernel: machine.nextKernel,
     newestKernel: getNewestKernel(machine),

@@ -4,7 +4,6 @@ import type { SimPendingPackage } from '../packages/apt-state.ts';
 import { resolveUpgrade, type SimPin } from '../packages/resolver.ts';
 import type { RejectionSpec } from '../world/spec.ts';
 import type { World } from '../world/world.ts';
-import type { RunHistory } from './history.ts';
 
 /** Returns the rejections that apply to a machine, as pins. */
 export function listRejectionPins(rejections: readonly RejectionSpec[], machine: SimNode, world: World): readonly SimPin[] {
@@ -19,15 +18,15 @@ function toRegularExpressionPin(pattern: string): string {
   return `/^${pattern.replaceAll(/[.+^]/g, '\\$&').replaceAll('*', '.*')}$/`;
 }
 
-/** Returns the rejections that have applied to a machine at any time, as pins. */
-export function listAllRejectionPins(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPin[] {
-  const rejections = facts.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
+/** Returns the rejections that have applied to a machine at any time, as pins. A run's own facts lack those made while another passed it. */
+export function listAllRejectionPins(machine: SimNode, world: World): readonly SimPin[] {
+  const rejections = world.log.entries.flatMap(({ event }) => (event.type === 'rejections' ? event.rejections : []));
   return listRejectionPins(rejections, machine, world);
 }
 
 /** Lists the pending updates of a machine that no rejection has held back at any time. */
-export function listDueUpdates(machine: SimNode, { facts, world }: Pick<RunHistory, 'facts' | 'world'>): readonly SimPendingPackage[] {
-  const pins = listAllRejectionPins(machine, { facts, world });
+export function listDueUpdates(machine: SimNode, world: World): readonly SimPendingPackage[] {
+  const pins = listAllRejectionPins(machine, world);
   const { pending, held } = machine.apt;
   // apt keeps back a package that needs one which is on hold.
   const upgradable = machine.apt.upgradable.filter(({ needs }) => !needs.some((name) => held.includes(name)));

@@ -512,7 +512,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
       by,
       run,
       event,
-      ...(event.type === 'run.finished' ? { patchStates: capturePatchStates({ facts: world.log.entries, world }) } : {}),
+      ...(event.type === 'run.finished' ? { patchStates: capturePatchStates({ world }) } : {}),
     });
   const onEvent = (event: RunEvent, line: string, run?: string): void => {
     printAgentLine(line);
