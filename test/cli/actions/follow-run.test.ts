@@ -95,7 +95,7 @@ test('asks the user to follow again once another release writes the journal', as
   const resumed: TimedEvent = [210, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.9.0' }];
   const told = [...untilReboot, resumed];
   await assert.rejects(
-    follows({ told, states: [service('active')], later: [3, '{"v":4,"seq":99,"at":1,"event":{"type":"new"}}\n'] }),
+    follows({ told, states: [service('active')], later: [3, '{"v":5,"seq":99,"at":1,"event":{"type":"new"}}\n'] }),
     /proxroll was upgraded to 0\.9\.0 during the run, and the run continues with that version; keep watching the run with: proxroll status --follow/,
   );
 });

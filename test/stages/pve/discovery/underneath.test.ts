@@ -179,7 +179,7 @@ test('reads recorded thin pools, and fails for one that is missing or inactive',
   assert.deepEqual(read('lvs-thin-pool'), { name: 'pve/data', freeBytes: 46_137_344, metadataPercent: 11.13, health: '' });
   assert.deepEqual(read('lvs-thin-pool-full'), { name: 'pve/data', freeBytes: 0, metadataPercent: 11.43, health: 'out_of_data' });
   assert.throws(() => read('lvs-missing'), { name: 'CommandFailedError' });
-  assert.throws(() => read('lvs-thin-pool-inactive'), { name: 'UnparsableOutputError' });
+  assert.throws(() => read('lvs-thin-pool-inactive'), { name: 'CommandFailedError', message: /thin pool pve\/data is not active/ });
 });
 
 test('no output makes a parser fail with an unexpected error', () => {
