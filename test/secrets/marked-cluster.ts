@@ -56,6 +56,7 @@ const system = (owner: string, host: number) => ({
   'loses-services': [`zq${owner}lost.service`],
   containers: [`zq${owner}container`, `zq${owner}manual`],
   'started-by-hand': [`zq${owner}manual`],
+  'blocked-commands': [`zq${owner}blocked`],
 });
 
 const updateCommand = (owner: string) => ({
@@ -98,6 +99,9 @@ const node = (host: number) => ({
   'file-systems': { '/srv/zqdisk': { total: '100GiB', free: '50GiB' } },
   'storage-room': { zqthin: { total: '900GiB', free: '500GiB' } },
   'thin-metadata-percent': { zqthin: 10 },
+  'thin-metadata-mib': { zqthin: 1024 },
+  'thin-profile-threshold': { zqthin: 95 },
+  'blocked-commands': ['zqblocked'],
   'failed-units': ['zqunit.service'],
   'kernel-errors': ['zqdriver failed: $URL'],
   osds: [host],
