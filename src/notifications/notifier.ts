@@ -45,6 +45,8 @@ const maxRetryDelayMs = 300_000;
 const maxQueueLength = 50;
 const outboxTimeoutMs = 5_000;
 
+type OutboxChange = Parameters<Outbox['update']>[0];
+
 interface QueuedMessage {
   readonly id: string;
   readonly message: NotificationMessage;
@@ -63,9 +65,20 @@ export function createNotifier({ receivers, clock, outbox, deliver, onUndelivere
   /** Changes of the outbox are made in order. A delivery does not wait for them. */
   let stored: Promise<unknown> = Promise.resolve();
   let backlog: Promise<void> | undefined;
+  const pendingChanges: OutboxChange[] = [];
 
-  function updateOutbox(change: Parameters<Outbox['update']>[0]): void {
-    stored = stored.then(() => outbox?.update((entries) => pruneOutbox(change(entries), clock.now())));
+  /** Each write replaces the whole outbox, so the changes that arrive during one write share the next. */
+  function updateOutbox(change: OutboxChange): void {
+    pendingChanges.push(change);
+    if (pendingChanges.length === 1) stored = stored.then(storePendingChanges);
+  }
+
+  async function storePendingChanges(): Promise<void> {
+    const changes = pendingChanges.splice(0);
+    await outbox?.update((entries) => {
+      const changed = changes.reduce((current, change) => change(current), entries);
+      return pruneOutbox(changed, clock.now());
+    });
   }
 
   function releaseClaims(ids: readonly string[]): void {

@@ -120,3 +120,21 @@ test('delivers a message although the disk is full', async () => {
   assert.deepEqual(site.arrived['office'], ['broken']);
   assert.ok(site.errors[0] instanceof DiskFullError);
 });
+
+test('stores a burst of messages with one write, before they have arrived', async (t) => {
+  const site = new Site();
+  site.phone = 'hangs';
+  const store = site.disk.open();
+  const write = t.mock.method(store, 'write');
+  site.start(
+    Array.from({ length: 15 }, (_, index) => ({ outcome: `${index}` })),
+    store,
+  );
+  await site.clock.pass(hourMs);
+  // The later writes remove what the office has received.
+  assert.ok(write.mock.callCount() <= 3, `${write.mock.callCount()} writes`);
+  assert.equal(String(write.mock.calls[0]?.arguments[1]).match(/"receiver":"phone"/g)?.length, 15);
+  site.phone = 'delivered';
+  await site.run();
+  assert.deepEqual([site.arrived['office']?.length, site.arrived['phone']?.length], [15, 15]);
+});
