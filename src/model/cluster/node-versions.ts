@@ -53,10 +53,14 @@ export function listMissingMachineRevisions(node: NodeFacts): readonly string[] 
 
 /** Returns whether `node` can start a VM with a machine type that `other` lacks. */
 export function hasNewerMachineTypes(node: NodeFacts, other: NodeFacts): boolean {
+  // This runs for every pair of nodes at each poll of a drain, so equal versions are not parsed.
+  const isSame = (name: VersionedPackage): boolean => getInstalledVersion(node, name) === getInstalledVersion(other, name);
+  if (isSame('pve-qemu-kvm') && isSame('qemu-server')) return false;
   const [version, otherVersion] = [getNewestMachineVersion(node), getNewestMachineVersion(other)];
   if (version === undefined || otherVersion === undefined) return false;
-  const isMissingOnNode = (revision: string): boolean => listMissingMachineRevisions(node).includes(revision);
-  return version === otherVersion ? !listMissingMachineRevisions(other).every(isMissingOnNode) : compareVersions(version, otherVersion) > 0;
+  if (version !== otherVersion) return compareVersions(version, otherVersion) > 0;
+  const missingOnNode = listMissingMachineRevisions(node);
+  return listMissingMachineRevisions(other).some((revision) => !missingOnNode.includes(revision));
 }
 
 /** Returns whether the nodes differ in their machine types or in their support for uids. */
