@@ -25,6 +25,7 @@ export class PlantedSecrets {
   readonly where = new Map<string, string>();
   readonly files = new Map<string, string>();
   readonly env = new Map<string, string>();
+  readonly #secretByPlace = new Map<string, string>();
 
   /** @param tail Special characters that make the secret harder to redact. */
   secret(where: string, tail = '-Zx9kQ'): string {
@@ -35,8 +36,9 @@ export class PlantedSecrets {
 
   /** Each place gets a single secret, however often its text is produced. */
   once(where: string): string {
-    const known = [...this.where].find(([, place]) => place === where);
-    return known === undefined ? this.secret(where) : `${known[0]}-Zx9kQ`;
+    const secret = this.#secretByPlace.get(where) ?? this.secret(where);
+    this.#secretByPlace.set(where, secret);
+    return secret;
   }
 
   places(): SecretSourceReader {
