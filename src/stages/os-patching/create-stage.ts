@@ -253,13 +253,13 @@ async function planStage(
     inspected.flatMap(({ machine, inspection }) => {
       if (inspection.kind === 'skipped') return [];
       const addresses = excludeOtherMachinesAddresses(inspection.identity.addresses, getMachineId(machine), runtime.config);
-      return [[machine, { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) }] as const];
+      return [[machine.title, { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) }] as const];
     }),
   );
   const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? inspection.proxies : []));
   const onlyRestarts = runtime.config.upgrade === 'none';
   const planOne = async (machine: MachineToPatch, inspection: PatchableMachineInspection): Promise<PlannedMachine | SkipReason> => {
-    const identity = identities.get(machine) ?? inspection.identity;
+    const identity = identities.get(machine.title) ?? inspection.identity;
     const claims = splitUniqueAndDuplicateAddresses(
       identity,
       [...identities.values()].filter((other) => other !== identity),
