@@ -7,7 +7,7 @@ import type { PlanningRecord } from '../../src/model/plan/planning-record.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
-import { buildFullPlan } from '../../src/engine/lifecycle/run-stages.ts';
+import { buildFullPlan } from '../../src/engine/lifecycle/build-plan.ts';
 import { recordPlanning } from '../../src/engine/planning/record-planning.ts';
 import type { Runtime } from '../../src/engine/runtime.ts';
 import { applyTargets } from '../../src/engine/targets/limit-runtime.ts';

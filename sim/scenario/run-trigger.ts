@@ -1,7 +1,7 @@
 /** Who starts a simulated run, and what an operator approves beforehand. */
 import type { RunTrigger } from '../../src/gates/admission.ts';
 import { readApproval, saveApproval } from '../../src/engine/planning/approval.ts';
-import { buildFullPlan } from '../../src/engine/lifecycle/run-stages.ts';
+import { buildFullPlan } from '../../src/engine/lifecycle/build-plan.ts';
 import { refreshPackageLists } from '../../src/engine/planning/refresh-package-lists.ts';
 import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
 import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';

@@ -1,10 +1,9 @@
 /** Holds in-memory state for a run. It is not journaled, so a process that resumes the run starts without it. */
 import type { ProgressByStep } from '../model/run/progress.ts';
-import type { RestartQueue } from './machines/restart-queue.ts';
 import type { WorkloadReading } from '../model/health/workload.ts';
 
 /**
- * The engine does not know the stages, so each stage adds its own fields to this interface with `declare module`. A field is created on
+ * The context does not know the code that uses it, so that code adds its own fields with `declare module`. A field is created on
  * first use.
  */
 export interface PerRunState {
@@ -12,7 +11,6 @@ export interface PerRunState {
   stepProgress?: Promise<{ now: ProgressByStep }>;
   /** What the recovery gate last saw in each machine, by its title. */
   lastWorkloadReadings?: Map<string, WorkloadReading>;
-  restartQueue?: RestartQueue;
   /** Since when an address has not answered DNS queries, or a machine has waited for another name server. */
   dnsSilenceSinceMs?: Map<string, number>;
 }

@@ -16,7 +16,7 @@ import { addDeadlinesToMetrics } from './deadlines.ts';
 import { formatPrometheusMetrics } from './prometheus-format.ts';
 import { readStepProgress } from '../engine/journal/progress.ts';
 import { readClusterHold } from '../engine/safety/cluster-hold.ts';
-import { readMachinePatchStatuses } from '../engine/lifecycle/run-stages.ts';
+import { readMachinePatchStatuses } from '../engine/lifecycle/query-stages.ts';
 import {
   addSchedulesToMetricsHistory,
   areAllNodesScheduled,

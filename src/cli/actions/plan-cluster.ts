@@ -4,7 +4,7 @@ import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { createDryRunHttp } from '../../ports/http.ts';
 import { createDryRunShell } from '../../ports/shell.ts';
 import { readClusterHold } from '../../engine/safety/cluster-hold.ts';
-import { buildFullPlan } from '../../engine/lifecycle/run-stages.ts';
+import { buildFullPlan } from '../../engine/lifecycle/build-plan.ts';
 import { refreshPackageLists } from '../../engine/planning/refresh-package-lists.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';

@@ -9,7 +9,7 @@ import { findUnfinishedRun } from '../journal/stored-runs.ts';
 import { listGuestsRestartedByMoves } from '../planning/disrupted-guests.ts';
 import { createRollbackRuntime, type Runtime } from '../runtime.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';
-import { buildFullPlan } from './run-stages.ts';
+import { buildFullPlan } from './build-plan.ts';
 
 export interface PlannedRollback {
   readonly rollback: Rollback;

@@ -2,7 +2,6 @@
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
 import {
   isChangeForNonNodeMachine,
@@ -10,30 +9,21 @@ import {
   type TemporaryChange,
   isReportedAsStopping,
 } from '../../model/run/temporary-change.ts';
-import type { MachinePatchStatus } from '../../model/metrics.ts';
-import {
-  listSkippedUpdatesOfPlannedMachines,
-  isEmptyPlan,
-  isSkippedAsUpToDate,
-  type SkippedMachine,
-  type Plan,
-} from '../../model/plan/plan.ts';
+import { listSkippedUpdatesOfPlannedMachines, isEmptyPlan, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
-import { creditRestartByNodes, markGuestsToPatchBeforeNodes } from '../machines/before-nodes.ts';
 import { wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
 import { formatUnrevertedChanges } from '../journal/unreverted-changes.ts';
 import type { RunContext } from '../run-context.ts';
 import { hasAnyNodeTurnBegun, hasTurnBegun, patchStageMachines } from '../machines/machine-turns.ts';
 import { hasInstalledPackages } from '../machines/turn-progress.ts';
 import { isMachineFinishedOrSkipped, executeMachineStep } from '../machines/turn-outcome.ts';
-import { runOrReturnSkipReason } from '../steps/failures.ts';
 import { checkFinalHealth } from '../safety/final-health-check.ts';
 import { revertTemporaryChanges } from './revert-changes.ts';
-import { isLimitedToNodes, type Runtime, type MachinePatchStage, type StagePlan } from '../runtime.ts';
+import { isLimitedToNodes } from '../runtime.ts';
 import { includesWindowWait, isPartlyPatched, shouldReplanWithNewPackages, type MachinePatchOutcome } from '../journal/run-state.ts';
 import { readRunCveResults } from '../cves/run-fixes.ts';
-import { listHooksOfSteps, listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
+import { listHooksOfSteps } from '../hooks/plan-hooks.ts';
 import { listSkippedMachines } from '../journal/skipped-machines.ts';
 import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../safety/disruptions.ts';
@@ -42,19 +32,17 @@ import { isRunBoundToPlan, mayHaveNewerLists } from '../../gates/plan-revision.t
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
 import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../planning/admit-revision.ts';
-import { withDisruptedGuests } from '../planning/disrupted-guests.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { isAtOrAfter } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
-import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
 import { getRunOutcome, wasTurnSkipped } from '../journal/outcome.ts';
 import { CancelRequestedError } from './control-requests.ts';
-import { limitPlanToApproval, warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
+import { warnOfUnavailableSecurityUpdates } from '../planning/approved-versions.ts';
 import { hasFreshPackageLists } from '../planning/recent-refreshes.ts';
 import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
-import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { deleteDownloads } from './delete-downloads.ts';
-import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
+import { queryAllNonNodeStages, getStageResultsOrEmpty } from './query-stages.ts';
+import { planMachines } from './build-plan.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -159,94 +147,6 @@ async function refreshMachines(cluster: ClusterState, context: RunContext, force
 }
 
 /**
- * Plans a run over all stages from the current state.
- *
- * @param only - The selected nodes. An empty list means all.
- * @param over - The machines that this run has already finished or skipped. They are left out of the plan.
- */
-export async function buildFullPlan(
-  runtime: Runtime,
-  cluster: ClusterState,
-  only: readonly string[],
-  over: ReadonlySet<string> = new Set(),
-): Promise<Plan> {
-  const { config, stages } = runtime;
-  const nodes = stages.nodes.plan(cluster, config, only);
-  const plan = { ...nodes, nodePlans: nodes.nodePlans.map((nodePlan) => withDisruptedGuests(nodePlan, nodes, cluster, config)) };
-  const others = await planMachines(runtime, cluster, only, plan, (machine) => !over.has(machine));
-  const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
-  const kernelDecisions = addSeriesDecisions(
-    cluster.kernelDecisions,
-    others.machines.map(({ set }) => set?.kernelSeries),
-  );
-  const pending: Plan = {
-    ...plan,
-    ...omitUndefined({ kernelDecisions }),
-    ...(others.machines.length === 0 ? {} : { machines: others.machines }),
-    skippedMachines: [...[...plan.skippedMachines, ...empty].map(shortenSkipReason), ...others.skippedMachines],
-  };
-  const full = limitPlanToApproval(pending, runtime);
-  const hooks = listPlannedHooks(full, cluster, runtime);
-  const [ended, jobs] = await Promise.all([findEndedWorkloads(full, cluster, runtime), findAffectedBackupJobs(full, cluster, runtime)]);
-  return {
-    ...full,
-    ...omitUndefined({
-      endedByRestart: ended.length === 0 ? undefined : ended,
-      backupJobs: jobs.length === 0 ? undefined : jobs,
-      hooks: hooks.length === 0 ? undefined : hooks,
-      schedule: runtime.config.runSchedule,
-    }),
-  };
-}
-
-/**
- * Plans the stages that follow the node stage.
- *
- * @param plan - The nodes that are still to be patched.
- */
-async function planMachines(
-  runtime: Runtime,
-  cluster: ClusterState,
-  only: readonly string[],
-  plan: Plan,
-  isWanted: (machine: string) => boolean,
-): Promise<Required<Pick<Plan, 'machines' | 'skippedMachines'>>> {
-  const { config } = runtime;
-  const isForOneNode = config.manualNode !== undefined || config.rollback !== undefined;
-  // A run that only reboots leaves out the stages that cannot tell whether a restart is due.
-  const later = runtime.stages.later.filter((stage) => config.upgrade !== 'none' || stage.readRestartNeed !== undefined);
-  const selected = { ...runtime, stages: { ...runtime.stages, later } };
-  const planned =
-    isLimitedToNodes(runtime, only) || isForOneNode
-      ? []
-      : await queryAllNonNodeStages(selected, (stage) => planStage(stage, runtime, cluster));
-  const results = planned.map((result) => ('subject' in result ? { machines: [], skippedMachines: [result] } : result));
-  const machines = results
-    .flatMap((result) => result.machines)
-    .filter(({ node }) => isWanted(node))
-    .map((machine) => markMachineWithHooks(machine, plan, cluster, config));
-  return {
-    machines: markGuestsToPatchBeforeNodes(machines, plan).map((machine) => withDisruptedGuests(machine, plan, cluster, config)),
-    skippedMachines: results
-      .flatMap(({ skippedMachines }) => skippedMachines)
-      .map((skipped) => shortenSkipReason(creditRestartByNodes(skipped, plan))),
-  };
-}
-
-/** What stops all node work also stops the work on the machines that the nodes depend on, such as their switches. */
-async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: ClusterState): Promise<StagePlan> {
-  const planned = await stage.plan(runtime, cluster);
-  const limit = runtime.config.nodeLimits?.find(({ skips }) => skips === 'all');
-  if (limit === undefined || stage.affectsNodes !== true) return planned;
-  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: 'proxroll check' }));
-  return { machines: [], skippedMachines: [...planned.skippedMachines, ...skipped] };
-}
-
-function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
-  return { ...skipped, why: toSingleLine(skipped.why, maxReasonLength) };
-}
-
-/**
  * Plans the guests and machines that the run has not begun again, because their updates may be days newer than the plan. A run that is bound
  * to its plan takes on no further machine, and no further possible restart.
  *
@@ -293,40 +193,6 @@ async function replanOutdatedMachines(context: RunContext): Promise<void> {
   );
   const limited = isRunBoundToPlan(state, config) ? limitPossibleRestarts(revised, plan) : revised;
   await admitRevisedPlan(addHooks(limited, hooks), context);
-}
-
-/** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */
-function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): readonly SkippedMachine[] {
-  return stages.later
-    .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
-    .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
-      return { subject: name, why: `none are configured; to see an example configuration, run: ${linesFrom}`, remedy: linesFrom };
-    });
-}
-
-export async function readMachinePatchStatuses(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]> {
-  return (await queryAllNonNodeStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(
-    getStageResultsOrEmpty,
-  );
-}
-
-/**
- * Runs a query concurrently on all stages that follow the node stage. If the query fails for a stage, its result is the reason to skip it.
- */
-export function queryAllNonNodeStages<T extends object>(
-  runtime: Runtime,
-  query: (stage: MachinePatchStage) => Promise<T>,
-): Promise<readonly (T | SkippedMachine)[]> {
-  return Promise.all(
-    runtime.stages.later.map(async (stage) => {
-      const result = await runOrReturnSkipReason(stage.name, runtime, () => query(stage));
-      return 'why' in result ? { subject: stage.name, ...result } : result;
-    }),
-  );
-}
-
-export function getStageResultsOrEmpty<T>(result: readonly T[] | SkippedMachine): readonly T[] {
-  return 'subject' in result ? [] : result;
 }
 
 function wasPatched(done: MachinePatchOutcome): boolean {

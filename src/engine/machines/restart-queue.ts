@@ -4,6 +4,12 @@
  */
 import { createSemaphore } from '../../ports/semaphore.ts';
 
+declare module '../per-run-state.ts' {
+  interface PerRunState {
+    restartQueue?: RestartQueue;
+  }
+}
+
 interface Restart {
   readonly ended: Promise<void>;
   readonly admitNext: () => void;

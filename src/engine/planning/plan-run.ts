@@ -21,7 +21,7 @@ import { maskRepositoryPaths } from '../../model/cluster/repository-paths.ts';
 import { deleteApproval, readApprovedPlan, saveUsedApproval } from './approval.ts';
 import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
 import type { RunContext } from '../run-context.ts';
-import { buildFullPlan } from '../lifecycle/run-stages.ts';
+import { buildFullPlan } from '../lifecycle/build-plan.ts';
 import { writeFileToRunDirectory } from '../journal/stored-runs.ts';
 import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from './saved-plans.ts';
 import type { Runtime } from '../runtime.ts';

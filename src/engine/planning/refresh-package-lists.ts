@@ -6,7 +6,7 @@ import { tryQuery, type Query } from '../../clients/core/query.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Argv } from '../../ports/shell.ts';
-import { getStageResultsOrEmpty, queryAllNonNodeStages } from '../lifecycle/run-stages.ts';
+import { getStageResultsOrEmpty, queryAllNonNodeStages } from '../lifecycle/query-stages.ts';
 import { isLimitedToNodes, type Runtime, type PackageListRefresh } from '../runtime.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { recordBrokenRepositories } from '../records/repository-problem.ts';

@@ -19,7 +19,7 @@ import type { RunOptions } from '../lifecycle/execute-run.ts';
 import { readClusterHoldForScheduledRun } from './cluster-hold.ts';
 import { clearControlRequest, readControlRequest } from '../lifecycle/control-requests.ts';
 import { isTransientError } from '../steps/transient-errors.ts';
-import { buildFullPlan } from '../lifecycle/run-stages.ts';
+import { buildFullPlan } from '../lifecycle/build-plan.ts';
 import { refreshPackageLists } from '../planning/refresh-package-lists.ts';
 import { clearLastStartAttempt, saveLastStartAttempt } from '../lifecycle/last-start.ts';
 import { generateRunId } from '../journal/stored-runs.ts';

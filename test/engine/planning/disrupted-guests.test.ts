@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
-import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
+import { buildFullPlan } from '../../../src/engine/lifecycle/build-plan.ts';
 import { listGuestsDisruptedBySteps, listGuestsRestartedByMoves } from '../../../src/engine/planning/disrupted-guests.ts';
 import type { MachineStep, Step } from '../../../src/model/plan/step.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildFullPlan } from '../../../src/engine/lifecycle/run-stages.ts';
+import { buildFullPlan } from '../../../src/engine/lifecycle/build-plan.ts';
 import { readApproval, saveApproval } from '../../../src/engine/planning/approval.ts';
 import { deleteUsedApproval, planAndAdmitRun, RunStartRefusedError } from '../../../src/engine/planning/plan-run.ts';
 import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
