@@ -12,10 +12,11 @@ import type { MachinePlan, NodePlan, Plan } from '../model/plan/plan.ts';
 import { findOwnRestart, listPlannedInterruptions } from '../model/plan/planned-interruptions.ts';
 import { listChangedPlanDetails } from '../model/plan/plan-facts.ts';
 import { findPlannedBackup, listLostProtections } from '../model/plan/protection.ts';
-import { getStepKindWithoutStage, listPlannedCephRestarts } from '../model/plan/step.ts';
+import { getStepKindWithoutStage, listPlannedCephRestarts, findStepDefinition } from '../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import { describePlannedHook, wholeRunSubject, type HookCall, type HookPhase, type PlannedHook } from '../model/run/hook.ts';
 import { hashHookCommand, identifyHookCommand } from '../model/run/hook-secrets.ts';
+import type { MachineStepName } from '../model/plan/machine-steps.ts';
 
 /** `packages` is governed by `on_repository_change`, and `scope` by whether the run is bound to its plan. `undo` pauses every run. */
 type Rule = 'packages' | 'scope' | 'undo';
@@ -215,27 +216,12 @@ function listHookWidenings(hook: PlannedHook, admitted: Plan): readonly Differen
   ];
 }
 
-/** Restarts are compared as disruptions, packages by their versions, backups by their storage, and no approval covers the clean-up. */
-const stepsComparedElsewhere: readonly string[] = [
-  'restart',
-  'fetch',
-  'upgrade',
-  'dnf-upgrade',
-  'apk-upgrade',
-  'update-app',
-  'vzdump',
-  'drop-backup',
-  'clean-up',
-  'free-space',
-];
-
 function listAddedSteps({ machines = [] }: Plan, revised: Plan): readonly Difference[] {
-  const listKinds = ({ steps }: MachinePlan): readonly string[] => steps.map(({ kind }) => getStepKindWithoutStage(kind));
+  const listKinds = ({ steps }: MachinePlan): readonly MachineStepName[] =>
+    steps.filter((step) => findStepDefinition(step)?.mayJoinPlan !== true).map(({ kind }) => getStepKindWithoutStage(kind));
   const before = new Map(machines.map((turn) => [turn.node, listKinds(turn)]));
   return (revised.machines ?? []).flatMap((turn) => {
-    const added = listKinds(turn).filter(
-      (kind) => before.get(turn.node)?.includes(kind) === false && !stepsComparedElsewhere.includes(kind),
-    );
+    const added = listKinds(turn).filter((kind) => before.get(turn.node)?.includes(kind) === false);
     return added.length === 0 ? [] : [{ kind: 'added-steps', subject: turn.node, what: `has further steps: ${added.join(', ')}` }];
   });
 }

@@ -1,6 +1,6 @@
 /** Decides which conditions must hold before a step may act. */
 import { isDisruptiveStep, isGatedStep } from '../model/plan/step-disruption.ts';
-import { getStepKindWithoutStage, isMachineStep, type Step } from '../model/plan/step.ts';
+import { isMachineStep, findStepDefinition, type Step } from '../model/plan/step.ts';
 
 export interface StepSituation {
   readonly step: Step;
@@ -46,6 +46,6 @@ export function getStepConditions({ step, restoresService, progress, startedStep
  * A guest or another machine finishes its turn once its snapshot or upgrade has begun. Until the next window it would otherwise stay
  * unverified, possibly offline, and its snapshot would be too old for a rollback.
  */
-function commitsToTurn({ node, kind }: Step, machine: string): boolean {
-  return node === machine && ['snapshot', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'].includes(getStepKindWithoutStage(kind));
+function commitsToTurn(step: Step, machine: string): boolean {
+  return step.node === machine && findStepDefinition(step)?.commitsTurn === true;
 }

@@ -20,7 +20,7 @@ import { getInventoryRowId, type Inventory, type InventoryRow, type PackageListR
 import { addTodayToHistory, continuesInventoryRow, mergeInventoryRow } from '../model/inventory/merge.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { getStepKindWithoutStage } from '../model/plan/step.ts';
+import { hasStepRole } from '../model/plan/step.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import { createSemaphore } from '../ports/semaphore.ts';
 import { inspectTarget, type InspectedTarget, type InspectionContext } from './inspect-target.ts';
@@ -157,7 +157,7 @@ export function listPackageListRefreshes(run: RunState | undefined): ReadonlyMap
   for (const { machine, atMs } of run.refreshed ?? []) attempts.set(machine, { atMs });
   const error = `the refresh during run ${run.run} did not succeed`;
   for (const { id, kind, node } of run.waves.flatMap(({ steps }) => steps)) {
-    if (!/(^|-)refresh$/.test(getStepKindWithoutStage(kind))) continue;
+    if (!hasStepRole({ kind }, 'refresh')) continue;
     const state = run.steps.get(id);
     // A refresh has a detail only if it went on without a repository.
     if (state?.status === 'done') attempts.set(node, { atMs: state.endedAtMs, ...omitUndefined({ error: state.detail }) });

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { listActingSteps, type RunState, type GuestMove } from '../engine/journal/run-state.ts';
 import { formatGuestTitle } from '../model/guests/guest.ts';
-import { buildNodeStepId, getStepKindWithoutStage, isMachineStep, type NodeStepKind, type Step } from '../model/plan/step.ts';
+import { buildNodeStepId, getStepKindWithoutStage, isMachineStep, hasStepRole, type NodeStepKind, type Step } from '../model/plan/step.ts';
 import { describeStep } from '../model/plan/step-descriptions.ts';
 
 /** The nodes and guests at the time when the run was planned. */
@@ -139,7 +139,7 @@ const unknownNode = '';
 function takesMachineDown(step: Step): boolean {
   const kind = getStepKindWithoutStage(step.kind);
   const installsFirmware = isMachineStep(step) && step.device !== undefined && kind === 'upgrade';
-  return installsFirmware || ['restart', 'shut-down', 'roll-back', 'start'].includes(kind);
+  return installsFirmware || hasStepRole(step, 'restart', 'rollback');
 }
 
 function listKnownGuests({ plan, guests: moves }: RunState, layout: ClusterLayout | undefined): readonly LayoutGuest[] {

@@ -30,6 +30,7 @@ import type { Argv } from '../../src/ports/shell.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
 import { createTestWorld } from '../sim/test-world.ts';
+import type { MachineStageName, MachineStepName } from '../../src/model/plan/machine-steps.ts';
 
 export interface HarnessOptions {
   /** The default is three nodes with one VM each. proxroll runs on pve1. */
@@ -260,7 +261,11 @@ export class EngineHarness {
       traits: { deadlineKeys: ['maintenance'], attempts: 'other', awaited: 'the test step', work: 'installing packages', ...traits },
     };
     this.#handlers[name] = handler;
-    const step = { ...createMachineStep('test', fields?.node ?? 'lamp', name, handler, 'the test needs it'), ...fields };
+    // The engine treats a step that is not declared like one from another release.
+    const step = {
+      ...createMachineStep('test' as MachineStageName, fields?.node ?? 'lamp', name as MachineStepName, handler, 'the test needs it'),
+      ...fields,
+    };
     await this.record({ type: 'steps.planned', wave: `turn:${step.node}`, steps: [step] });
     return step;
   }

@@ -9,6 +9,7 @@ import type { Plan } from '../../src/model/plan/plan.ts';
 import type { MachineStep, Step } from '../../src/model/plan/step.ts';
 import { knownValue, mapQueryResult, unknownValue } from '../../src/model/query-result.ts';
 import { getStepDisruption } from '../../src/model/plan/step-disruption.ts';
+import type { MachineStepName } from '../../src/model/plan/machine-steps.ts';
 
 const scenario = parseScenario(
   `intent: The guests must cover every way of leaving a node
@@ -144,8 +145,8 @@ test('a drain also disrupts a container that makes room on another node', () => 
 });
 
 test('every machine step is disruptive, except those that refresh, restore or verify', () => {
-  const harmless = ['refresh', 'dnf-refresh', 'open', 'start', 'start-guests', 'prove', 'drop-snapshot'];
-  const disruptive = ['look', 'upgrade', 'restart', 'roll-back', 'open-heart-surgery'];
+  const harmless = ['refresh', 'dnf-refresh', 'open', 'start', 'start-guests', 'prove', 'drop-snapshot'] as const;
+  const disruptive = ['look', 'upgrade', 'restart', 'roll-back', 'open-heart-surgery' as MachineStepName] as const;
   for (const kind of harmless) assert.deepEqual(listNames(machineStep(`machines:${kind}`)), [], kind);
   for (const kind of disruptive) assert.deepEqual(listNames(machineStep(`machines:${kind}`)), ['nas'], kind);
   assert.deepEqual(listNames(machineStep('certificates:deploy', { certificate: 'web' })), []);

@@ -7,6 +7,7 @@ import type { GuestEvacuation, Plan } from '../../src/model/plan/plan.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
 import { buildUpcomingRunNotification } from '../../src/notifications/upcoming-run-message.ts';
 import { beganAtMs, plan, toRunState, step, track, untilFinished } from '../report/run-fixtures.ts';
+import type { MachineStepName } from '../../src/model/plan/machine-steps.ts';
 
 const guests: readonly GuestEvacuation[] = [
   { vmid: 101, title: 'vm 101 (db)', method: 'live-migration' },
@@ -18,7 +19,7 @@ const disrupts = [
   { vmid: 200, title: 'ct 200 (web)', effect: 'restart' },
 ] as const;
 const steps = (['drain', 'upgrade', 'stop-guests', 'reboot', 'rejoin', 'return'] as const).map((kind) => step('pve2', kind));
-const ofAGuest = (word: string) => ({
+const ofAGuest = (word: MachineStepName) => ({
   ...{ id: `guests/ct 200 (web)/${word}`, kind: `guests:${word}` as const, node: 'ct 200 (web)', why: '', awaited: '' },
   guest: { kind: 'lxc', vmid: 200 } as const,
 });

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { GuestOperation, RunEvent } from '../../src/model/run/event.ts';
 import { buildClusterMap, parseClusterLayout, type ClusterLayout } from '../../src/web/cluster-map.ts';
 import { began, beganAtMs, plan, step, toRunState, type TimedEvent } from '../report/run-fixtures.ts';
+import type { MachineStepName } from '../../src/model/plan/machine-steps.ts';
 
 const layout: ClusterLayout = {
   takenAtMs: beganAtMs,
@@ -33,7 +34,7 @@ const start = (kind: 'drain' | 'reboot' | 'return'): readonly RunEvent[] => [
   { type: 'step.started', step: `pve/pve2/${kind}`, why: '', remembered: {} },
 ];
 const done = { type: 'step.done', how: 'ran', tookMs: 1 } as const;
-const patch = (kind: string): readonly RunEvent[] => {
+const patch = (kind: MachineStepName): readonly RunEvent[] => {
   const id = `guests/${guest.title}/${kind}`;
   return [
     {

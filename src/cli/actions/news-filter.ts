@@ -19,6 +19,7 @@ import { isWaitingWorkDone, listRemarks, waitingWorkTopic } from '../../notifica
 import { listMachinesLackingApproval, listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { formatHookRecordTitle } from '../../model/run/hook.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
+import type { StepKind, StepName } from '../../model/plan/step.ts';
 
 type Messages = Promise<readonly NotificationMessage[]>;
 
@@ -245,7 +246,7 @@ function hasNoNewWork({ nodePlans, machines = [] }: Plan, { problems, rolledBack
       const isRetry =
         !rolledBack.includes(node) &&
         problems.some(({ machine, kind }) => machine === node && (kind === 'failure' || kind === 'unpatched'));
-      const has = (kind: string): boolean => steps.some((step) => isStepOfKind(step, kind));
+      const has = (kind: StepName): boolean => steps.some((step) => isStepOfKind(step, kind));
       return isRetry || (has('update-app') && !has('restart') && (set?.changes.length ?? 0) === 0);
     })
   );
@@ -274,7 +275,8 @@ function hasBrokenMachine({ steps, droppedSteps, hooks, unhealthy = [] }: RunSta
 /** A guest that has ignored its shutdown runs as it did before. */
 function showsDamage(failed: StepState): boolean {
   if (failed.step.kind === 'guests:restart') return 'wentDown' in failed;
-  return ['guests:prove', 'machines:prove', 'machines:restart'].includes(failed.step.kind);
+  const kinds: readonly StepKind[] = ['guests:prove', 'machines:prove', 'machines:restart'];
+  return kinds.includes(failed.step.kind);
 }
 
 /** A receiver that was notified of a reboot also needs the result, which says that the node is back. */

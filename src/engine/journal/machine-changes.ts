@@ -5,16 +5,20 @@
  * given up on, the journal has what the handler's `readPartialResult` found.
  */
 import { emptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
-import { getStepKindWithoutStage, isMachineStep } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, isMachineStep, hasStepRole } from '../../model/plan/step.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from './run-state.ts';
+import { packageUpgradeStepNames } from '../../model/packages/package-manager.ts';
+import type { StepRole, MachineStepName } from '../../model/plan/machine-steps.ts';
 
 export type InstalledPackages =
   | { readonly extent: 'all' | 'part'; readonly set: PackageSet }
   /** `unknown` means that an upgrade has begun, and that the run has not seen how far it got. */
   | { readonly extent: 'none' | 'unknown'; readonly set: typeof emptyPackageSet };
 
-function findStep({ steps, droppedSteps }: RunState, machine: string, kind: RegExp): StepState | undefined {
-  return [...steps.values(), ...droppedSteps].find(({ step }) => step.node === machine && kind.test(getStepKindWithoutStage(step.kind)));
+function findStep({ steps, droppedSteps }: RunState, machine: string, ...names: readonly MachineStepName[]): StepState | undefined {
+  return [...steps.values(), ...droppedSteps].find(
+    ({ step }) => step.node === machine && names.some((name) => name === getStepKindWithoutStage(step.kind)),
+  );
 }
 
 export function wasRolledBack(machine: string, state: RunState): boolean {
@@ -26,7 +30,7 @@ export function wasRolledBack(machine: string, state: RunState): boolean {
  * been started meanwhile, and nothing then shows whether the rollback took place.
  */
 function getRollbackOutcome(machine: string, state: RunState): 'none' | 'seen' | 'unseen' {
-  const [rollback, snapshot] = [findStep(state, machine, /^roll-back$/), findStep(state, machine, /^snapshot$/)];
+  const [rollback, snapshot] = [findStep(state, machine, 'roll-back'), findStep(state, machine, 'snapshot')];
   if (rollback?.status !== 'done') return 'none';
   return snapshot?.status === 'done' && snapshot.detail === rollback.detail ? 'seen' : 'unseen';
 }
@@ -39,7 +43,7 @@ export function withAddedPackages(set: PackageSet, machine: string, { addedPacka
 }
 
 export function getInstalledPackages(machine: string, state: RunState): InstalledPackages {
-  const upgrade = findStep(state, machine, /^(dnf-|apk-)?upgrade$/);
+  const upgrade = findStep(state, machine, ...packageUpgradeStepNames);
   const planned = upgrade !== undefined && 'set' in upgrade.step ? upgrade.step.set : undefined;
   if (wasRolledBack(machine, state)) return { extent: 'none', set: emptyPackageSet };
   if (upgrade === undefined || planned === undefined) return getPackagesOfEarlierAttempts(machine, state);
@@ -63,18 +67,18 @@ function getPackagesOfEarlierAttempts(machine: string, state: RunState): Install
 
 /** Returns how far the restart of a machine other than a node has got. It is `waiting` if none has begun. */
 export function getRestartStatus(machine: string, state: RunState): StepState['status'] {
-  const restart = findStep(state, machine, /^restart$/);
+  const restart = findStep(state, machine, 'restart');
   return restart === undefined ? 'waiting' : getEffectiveStepStatus(restart);
 }
 
 /** These steps only read a machine, refresh its package lists or fill its package cache. */
-const preparingStepPattern = /^((dnf-|apk-)?refresh|fetch|look|precheck|prove)$/;
+const harmlessRoles: readonly StepRole[] = ['inspection', 'refresh', 'download'];
 
 /** Returns whether the run has begun any other step. A change counts even if it has failed or was undone, because it may leave traces. */
 export function hasRunChangedAnything({ steps, droppedSteps, guests, nodesDone }: RunState): boolean {
   if (guests.length > 0 || nodesDone.some(({ packages, rebooted }) => packages > 0 || rebooted)) return true;
   return [...steps.values(), ...droppedSteps].some(
-    (known) => getEffectiveStepStatus(known) !== 'waiting' && !preparingStepPattern.test(getStepKindWithoutStage(known.step.kind)),
+    (known) => getEffectiveStepStatus(known) !== 'waiting' && !hasStepRole(known.step, ...harmlessRoles),
   );
 }
 
@@ -82,6 +86,8 @@ export function hasRunChangedAnything({ steps, droppedSteps, guests, nodesDone }
 export function listRebootedMachines({ steps, droppedSteps, phase }: RunState): readonly string[] {
   const over = [...steps.values()].filter(({ status }) => status === 'done' || phase !== 'running');
   return [...over, ...droppedSteps].flatMap((known) =>
-    /^(reboot|.*:restart)$/.test(known.step.kind) && getEffectiveStepStatus(known) !== 'waiting' ? [known.step.node] : [],
+    (known.step.kind === 'reboot' || hasStepRole(known.step, 'restart')) && getEffectiveStepStatus(known) !== 'waiting'
+      ? [known.step.node]
+      : [],
   );
 }

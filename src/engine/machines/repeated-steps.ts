@@ -2,27 +2,13 @@
  * A pause brings a backup or file server back online and starts the guests whose disks it stores. The steps that took the server out of
  * service must then run again before it is upgraded or restarted. A pause also ages a guest's backup, so that is checked again.
  */
-import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
+import { findStepDefinition, hasStepRole, type MachineStep } from '../../model/plan/step.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../run-context.ts';
 import { hasMachineChanged, isUpgradeStep } from './turn-progress.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 import { isAtOrAfter, measureAge } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
-
-const preparationKinds: readonly string[] = ['quiet', 'shut-guests', 'close'];
-const kindsNeedingPreparation: readonly string[] = [
-  'shut-guests',
-  'close',
-  'snapshot',
-  'vzdump',
-  'upgrade',
-  'dnf-upgrade',
-  'apk-upgrade',
-  'settings',
-  'update-app',
-  'restart',
-];
 
 /** Lists the finished steps that have to run again before this one. */
 export function listStepsToRepeatBefore(next: MachineStep, context: RunContext): readonly MachineStep[] {
@@ -47,15 +33,13 @@ function listBackupsToRepeat(next: MachineStep, context: RunContext): readonly M
 
 function listPreparationsToRepeat(next: MachineStep, context: RunContext): readonly MachineStep[] {
   const state = context.state();
-  const kind = getStepKindWithoutStage(next.kind);
   const status = state.steps.get(next.id)?.status;
   // A pause undoes nothing while an upgrade or restart is under way.
-  const isPending = status === 'waiting' || (status === 'in-flight' && preparationKinds.includes(kind));
-  if (!isPending || !kindsNeedingPreparation.includes(kind)) return [];
+  const isPending = status === 'waiting' || (status === 'in-flight' && hasStepRole(next, 'preparation'));
+  if (!isPending || findStepDefinition(next)?.needsPreparation !== true) return [];
   const finished = getMachinePatchSteps(next.node, state).upgrade.flatMap((step) => {
     const stepState = state.steps.get(step.id);
-    const isPreparation = preparationKinds.includes(getStepKindWithoutStage(step.kind));
-    return isPreparation && stepState?.status === 'done' ? [{ step, startedAtMs: stepState.startedAtMs }] : [];
+    return hasStepRole(step, 'preparation') && stepState?.status === 'done' ? [{ step, startedAtMs: stepState.startedAtMs }] : [];
   });
   const [first] = finished;
   return first !== undefined && wasBackInServiceSince(next.node, first.startedAtMs, context) ? finished.map(({ step }) => step) : [];

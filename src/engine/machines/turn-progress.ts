@@ -1,14 +1,12 @@
 /** Reads from the journal how far a machine's turn has got, and what a pause or a cancellation must therefore not leave undone. */
-import { getStepKindWithoutStage, type MachineStep, type Step } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, hasStepRole, type MachineStep, type Step, type StepName } from '../../model/plan/step.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { getSiblingStepId } from '../steps/step-ids.ts';
 import { getMachinePatchSteps } from './turn-steps.ts';
 
 type TurnState = Pick<RunState, 'waves' | 'steps'>;
 
-const packageUpgradeKinds: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
-
-export function isStepOfKind({ kind }: Step, ...kinds: readonly string[]): boolean {
+export function isStepOfKind({ kind }: Step, ...kinds: readonly StepName[]): boolean {
   return kinds.includes(getStepKindWithoutStage(kind));
 }
 
@@ -17,7 +15,7 @@ export function isRestartStep(step: Step): boolean {
 }
 
 export function isUpgradeStep(step: Step): boolean {
-  return isStepOfKind(step, ...packageUpgradeKinds, 'update-app');
+  return hasStepRole(step, 'package-upgrade', 'update-command');
 }
 
 export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['status'] {
@@ -26,7 +24,7 @@ export function getStepStatus({ id }: Step, { steps }: TurnState): StepState['st
 
 /** The step is also done if somebody started the guest meanwhile. Only a rollback that is known to have happened records the snapshot's name. */
 export function isRolledBackToSnapshot(step: MachineStep, { steps }: TurnState): boolean {
-  const [snapshot, rollback] = ['snapshot', 'roll-back'].map((kind) => steps.get(getSiblingStepId(step, kind)));
+  const [snapshot, rollback] = (['snapshot', 'roll-back'] as const).map((kind) => steps.get(getSiblingStepId(step, kind)));
   return snapshot?.status === 'done' && rollback?.status === 'done' && rollback.detail === snapshot.detail;
 }
 
@@ -36,7 +34,7 @@ export function listTurnSteps(machine: string, state: TurnState): readonly Machi
 }
 
 export function hasInstalledPackages(machine: string, state: TurnState): boolean {
-  return listTurnSteps(machine, state).some((step) => isStepOfKind(step, ...packageUpgradeKinds) && getStepStatus(step, state) === 'done');
+  return listTurnSteps(machine, state).some((step) => hasStepRole(step, 'package-upgrade') && getStepStatus(step, state) === 'done');
 }
 
 /** Returns true once an upgrade, an update command or a restart has begun. Each of them can break the machine. */
@@ -47,7 +45,7 @@ export function hasMachineChanged(machine: string, state: TurnState): boolean {
 }
 
 export function isUnverifiedSinceSnapshot(machine: string, state: TurnState): boolean {
-  const isDone = (kind: string) =>
+  const isDone = (kind: StepName) =>
     listTurnSteps(machine, state).some((step) => isStepOfKind(step, kind) && getStepStatus(step, state) === 'done');
   return isDone('snapshot') && hasMachineChanged(machine, state) && !isDone('prove');
 }

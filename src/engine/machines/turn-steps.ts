@@ -1,6 +1,6 @@
 /** Reads the steps that patch a machine from the journal. They may differ from the steps in the original plan. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { isMachineStep, getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
+import { isMachineStep, getStepKindWithoutStage, findStepDefinition, type MachineStep } from '../../model/plan/step.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 export interface MachinePatchSteps {
@@ -11,7 +11,7 @@ export interface MachinePatchSteps {
 }
 
 export function splitStepsAtRestart(steps: readonly MachineStep[]): MachinePatchSteps {
-  const found = steps.findIndex(({ kind }) => /^(restart|open|clean-up|prove)$/.test(getStepKindWithoutStage(kind)));
+  const found = steps.findIndex((step) => findStepDefinition(step)?.followsUpgrade === true);
   const index = found === -1 ? steps.length : found;
   return { upgrade: steps.slice(0, index), rest: steps.slice(index) };
 }

@@ -41,7 +41,7 @@ async function onDisruptionBegins(machine: DisruptedMachine, context: RunContext
   // The silences are created first, because a hook that drains the machine can already trigger alerts.
   await beginSilences(machine, context);
   // A rollback consists of these two steps. Its hooks get their one attempt before the first.
-  const stepKind = getStepKindWithoutStage(step?.kind ?? '');
+  const stepKind = step && getStepKindWithoutStage(step.kind);
   if (stepKind === 'shut-down') return tryBeforeHooksForRollback(machine, context);
   if (stepKind === 'roll-back') return false;
   return runBeforeHooks(machine, context);

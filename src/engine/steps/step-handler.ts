@@ -10,6 +10,7 @@ import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
 import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
+import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 
 /**
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
@@ -134,11 +135,14 @@ export interface MachineStepHandler extends StepHandler<MachineStep> {
   readonly traits: StepKindProperties;
 }
 
+/** A stage has handlers only for the steps that it plans. Declare them with `satisfies`, which also refuses an unknown name. */
+export type MachineStepHandlers = Readonly<Partial<Record<MachineStepName, MachineStepHandler>>>;
+
 export function createMachineStep(stage: string, machine: string, name: string, { traits }: MachineStepHandler, why: string): MachineStep {
   const { awaited, usuallyS } = traits;
   return {
     id: buildMachineStepId(stage, machine, name),
-    kind: `${stage}:${name}`,
+    kind: `${stage}:${name}` as MachineStep['kind'],
     node: machine,
     why,
     awaited,

@@ -1,7 +1,7 @@
 /** Looks up a step's handler, and derives its limits from the `deadlines` and `attempts` settings. */
 import type { Config } from '../../config/schema.ts';
 import { propertiesByStepKind, type StepKindProperties } from '../../model/plan/step-traits.ts';
-import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
+import { isMachineStep, getStepKindWithoutStage, getStepStageName, type Step } from '../../model/plan/step.ts';
 import type { StepHandler } from './step-handler.ts';
 import type { Stages } from '../runtime.ts';
 
@@ -16,7 +16,7 @@ export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedS
     if (!Object.hasOwn(nodes.steps, step.kind)) return undefined;
     return { handler: nodes.steps[step.kind], traits: propertiesByStepKind[step.kind] };
   }
-  const steps = later.find(({ name }) => step.kind.startsWith(`${name}:`))?.steps ?? {};
+  const steps = later.find(({ name }) => name === getStepStageName(step))?.steps ?? {};
   const word = getStepKindWithoutStage(step.kind);
   const handler = Object.hasOwn(steps, word) ? steps[word] : undefined;
   return handler === undefined ? undefined : { handler, traits: handler.traits };

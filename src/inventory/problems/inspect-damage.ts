@@ -13,7 +13,7 @@ import { listUnconfiguredItems, omitRemovedItems } from '../../gates/removed-on-
 import { judgeNodeByRecord } from '../../gates/watched-nodes.ts';
 import type { NodeFacts } from '../../model/cluster/node.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { MachineStep } from '../../model/plan/step.ts';
+import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { storageServerHealthChecks } from '../../stages/machines/server-checks.ts';
 import { compareHealth, type HealthComparison } from '../../stages/os-patching/verification/compare-health.ts';
@@ -99,7 +99,7 @@ export async function inspectPatchedMachine(
 
 /** Nothing is starting at a refresh, so the first problem ends the watch. Only the all-clear takes as long as after an update. */
 function watchForProblems(step: MachineStep, baseline: MachineHealthBaseline, context: RunContext): Promise<readonly string[]> {
-  const extra = step.kind.startsWith('machines:') ? storageServerHealthChecks : noExtraChecks;
+  const extra = getStepStageName(step) === 'machines' ? storageServerHealthChecks : noExtraChecks;
   let verdict: HealthVerdict | undefined;
   const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
     const { comparison } = await readHealth(step, baseline, 'refresh', context, extra);

@@ -1,7 +1,7 @@
 /** Reads from a guest's steps what protects it during its update: a snapshot, a backup, or nothing. */
 import { formatShortList } from '../text/format.ts';
 import type { MachinePlan } from './plan.ts';
-import { getStepKindWithoutStage, type PlannedBackup } from './step.ts';
+import { getStepKindWithoutStage, hasStepRole, type PlannedBackup } from './step.ts';
 
 type Turn = Pick<MachinePlan, 'steps'>;
 
@@ -51,7 +51,7 @@ function describeRollback(turn: Turn): readonly string[] {
 }
 
 export function changesSoftware({ steps }: Turn): boolean {
-  return steps.some(({ kind }) => /(upgrade|update-app)$/.test(kind));
+  return steps.some((step) => hasStepRole(step, 'package-upgrade', 'update-command'));
 }
 
 export function describeProtection(turn: Turn): readonly string[] {

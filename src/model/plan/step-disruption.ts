@@ -1,8 +1,9 @@
 /**
- * Declares whom each kind of step disrupts. This is the only such declaration: `gates/disrupted-machines.ts` resolves it to a list of
- * machines, and the disruption gate, hooks, silences, the plan, its digest and the web UI's permissions all derive from that list.
+ * Says whom each kind of step disrupts, for machine steps by their entry in `machine-steps.ts`. `gates/disrupted-machines.ts` resolves that
+ * to a list of machines, and the disruption gate, hooks, silences, the plan, its digest and the web UI's permissions all derive from it.
  */
-import { getStepKindWithoutStage, isMachineStep, type NodeStepKind, type Step } from './step.ts';
+import { isMachineStep, getStepStageName, findStepDefinition, type NodeStepKind, type Step } from './step.ts';
+import type { MachineStageName, MachineStepDefinition } from './machine-steps.ts';
 
 export interface StepDisruption {
   /**
@@ -58,34 +59,27 @@ const disruptionsByNodeStepKind: Readonly<Record<NodeStepKind, StepDisruption>> 
   'balancer-on': none,
 };
 
-/** Any kind of step that is missing here, including one added in the future, is assumed to affect its machine. */
-const disruptionsByMachineStepKind: ReadonlyMap<string, StepDisruption> = new Map([
-  ['refresh', none],
-  ['dnf-refresh', none],
-  ['apk-refresh', none],
-  ['quiet', { machine: 'affected', guests: 'dependants' }],
-  ['shut-guests', { machine: 'down', guests: 'dependants' }],
-  ['restart', { machine: 'down' }],
-  ['shut-down', { machine: 'down' }],
-  ['roll-back', { machine: 'down' }],
-  ['start', none],
-  ['open', none],
-  ['start-guests', none],
-  ['prove', none],
-  ['drop-snapshot', none],
-  ['drop-backup', none],
-]);
+const machineDisruptions: Readonly<Record<MachineStepDefinition['disruption'], StepDisruption>> = {
+  none,
+  affected: { machine: 'affected' },
+  // An upgrade restarts the server's services, and so cuts its clients off just as taking it offline does.
+  clients: { machine: 'affected', interruptsClients: true },
+  dependants: { machine: 'affected', guests: 'dependants' },
+  down: { machine: 'down' },
+  'down-with-dependants': { machine: 'down', guests: 'dependants' },
+};
 
-/** An upgrade restarts the server's services, and so cuts its clients off just as taking it offline does. */
-const clientInterruptingStepPattern = /^(guests|machines):(close|upgrade|dnf-upgrade|apk-upgrade|update-app)$/;
+const stagesWithClients: readonly MachineStageName[] = ['guests', 'machines'];
 
 export function getStepDisruption(step: Step): StepDisruption {
   if (!isMachineStep(step)) return disruptionsByNodeStepKind[step.kind];
   // Renewing a certificate or installing an exporter leaves the machine's services running.
   if (step.certificate !== undefined || step.exporter !== undefined) return none;
-  if (clientInterruptingStepPattern.test(step.kind) || step.backup?.freeze === 'copy')
-    return { machine: 'affected', interruptsClients: true };
-  return disruptionsByMachineStepKind.get(getStepKindWithoutStage(step.kind)) ?? { machine: 'affected' };
+  if (step.backup?.freeze === 'copy') return machineDisruptions.clients;
+  // A step that only another release knows is assumed to affect its machine.
+  const disruption = findStepDefinition(step)?.disruption ?? 'affected';
+  if (disruption === 'clients' && !stagesWithClients.includes(getStepStageName(step))) return machineDisruptions.affected;
+  return machineDisruptions[disruption];
 }
 
 export function isDisruptiveStep(step: Step): boolean {

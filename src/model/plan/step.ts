@@ -9,6 +9,14 @@ import type { SelectableGuest } from '../guests/selector.ts';
 import type { CephDaemon } from '../cluster/ceph.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { PackageSet } from '../packages/package-set.ts';
+import type { PackageManagerName } from '../packages/package-manager.ts';
+import {
+  findStoredStepDefinition,
+  type MachineStageName,
+  type StepRole,
+  type MachineStepDefinition,
+  type MachineStepName,
+} from './machine-steps.ts';
 
 export type StepId = string;
 
@@ -148,7 +156,7 @@ export interface EnableBalancerStep extends StepWithKind<'balancer-on'> {
  */
 export interface MachineStep extends StepBase {
   /** The stage name followed by the step name, such as `guests:restart`. */
-  readonly kind: `${string}:${string}`;
+  readonly kind: `${MachineStageName}:${MachineStepName}`;
   readonly awaited: string;
   /** The estimated duration in seconds, used until the step has been measured. */
   readonly usuallyS?: number;
@@ -189,7 +197,7 @@ export interface MachineStep extends StepBase {
 }
 
 /** `other` is a package manager that proxroll cannot use, or none. */
-export type PackageManager = 'apt' | 'dnf' | 'apk' | 'other';
+export type PackageManager = PackageManagerName | 'other';
 
 export interface PlannedBackup {
   readonly storage: string;
@@ -265,6 +273,8 @@ export type NodeStep =
 export type Step = NodeStep | MachineStep;
 export type StepKind = Step['kind'];
 export type NodeStepKind = NodeStep['kind'];
+/** A step's kind without its stage. */
+export type StepName = NodeStepKind | MachineStepName;
 
 /**
  * The state of a node before it is patched. The node must return to this state afterwards. Journals from older releases lack the optional
@@ -326,11 +336,23 @@ export function isMachineStep(step: Step): step is MachineStep {
   return step.kind.includes(':');
 }
 
-export function getStepStageName({ kind }: Pick<MachineStep, 'kind'>): string {
-  return kind.slice(0, kind.indexOf(':'));
+export function getStepStageName({ kind }: Pick<MachineStep, 'kind'>): MachineStageName {
+  return kind.slice(0, kind.indexOf(':')) as MachineStageName;
 }
 
 /** Removes the stage prefix, so `guests:restart` becomes `restart`. The kind of a node step is returned unchanged. */
+export function getStepKindWithoutStage(kind: MachineStep['kind']): MachineStepName;
+export function getStepKindWithoutStage(kind: StepKind): StepName;
+export function getStepKindWithoutStage(kind: string): string;
 export function getStepKindWithoutStage(kind: string): string {
   return kind.slice(kind.indexOf(':') + 1);
+}
+
+export function findStepDefinition({ kind }: Pick<Step, 'kind'>): MachineStepDefinition | undefined {
+  return findStoredStepDefinition(getStepKindWithoutStage(kind));
+}
+
+export function hasStepRole(step: Pick<Step, 'kind'>, ...roles: readonly StepRole[]): boolean {
+  const role = findStepDefinition(step)?.role;
+  return role !== undefined && roles.includes(role);
 }

@@ -7,7 +7,7 @@
 import type { Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { findStepKindProperties } from '../../model/plan/step-traits.ts';
-import { isMachineStep, getStepKindWithoutStage, type Step } from '../../model/plan/step.ts';
+import { isMachineStep, getStepKindWithoutStage, type Step, type StepName } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { MachineStatusRow } from '../status/machine-rows.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
@@ -125,7 +125,7 @@ function listStepsWhileStopped({ turn, vmid }: PlannedInterruption, { nodePlans,
   return steps.slice(first, findStepIndex(steps, 'return'));
 }
 
-function findStepIndex(steps: readonly Step[], word: string): number {
+function findStepIndex(steps: readonly Step[], word: StepName): number {
   return steps.findIndex(({ kind }) => getStepKindWithoutStage(kind) === word);
 }
 

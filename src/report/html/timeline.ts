@@ -7,38 +7,43 @@ import { formatDuration } from '../../model/text/format.ts';
 import { listUnpausedIntervals } from '../../model/time/active-duration.ts';
 import { findStepKindProperties, type StepCategory } from '../../model/plan/step-traits.ts';
 import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
+import { findStoredStepDefinition, type StepRole, type MachineStepName } from '../../model/plan/machine-steps.ts';
 
 interface StepColour {
   readonly className: string;
   readonly label: string;
   readonly nodeWork?: readonly StepCategory[];
-  /** Matches the kinds of the steps that patch guests and external machines, because those steps have no category to match by. */
-  readonly machineKinds?: RegExp;
+  /** The steps of other machines have no category, so they are matched by their role or their name. */
+  readonly roles?: readonly StepRole[];
+  readonly names?: readonly MachineStepName[];
 }
 
 /** Related kinds of steps share a colour, so that the timeline needs only a few colours and stays easy to read. */
 const stepColours: readonly StepColour[] = [
-  { className: 'lists', label: 'lists and downloads', nodeWork: ['lists and downloads'], machineKinds: /-refresh$/ },
+  { className: 'lists', label: 'lists and downloads', nodeWork: ['lists and downloads'], roles: ['refresh'] },
   {
     className: 'moves',
     label: 'guests moving',
     nodeWork: ['moving guests away', 'moving guests back'],
-    machineKinds: /^(shut|start)-guests$/,
+    names: ['shut-guests', 'start-guests'],
   },
-  { className: 'upgrade', label: 'installing packages', nodeWork: ['installing packages'], machineKinds: /-upgrade$|^install$/ },
-  { className: 'reboot', label: 'rebooting', nodeWork: ['reboots'], machineKinds: /^(restart|shut-down|start|roll-back)$/ },
+  { className: 'upgrade', label: 'installing packages', nodeWork: ['installing packages'], roles: ['package-upgrade'], names: ['install'] },
+  { className: 'reboot', label: 'rebooting', nodeWork: ['reboots'], roles: ['restart', 'rollback'] },
   {
     className: 'rejoin',
     label: 'health checks',
     nodeWork: ['waiting for healthy nodes'],
-    machineKinds: /^(look|precheck|prove|scrape|quiet|calm)$/,
+    roles: ['inspection', 'wait'],
+    names: ['quiet'],
   },
   { className: 'settings', label: 'other steps' },
 ];
 
 function getColourClass(kind: string): string {
   const work = findStepKindProperties(kind)?.work;
-  const matches = ({ nodeWork, machineKinds }: StepColour) => (work === undefined ? machineKinds?.test(kind) : nodeWork?.includes(work));
+  const role = findStoredStepDefinition(kind)?.role;
+  const matches = ({ nodeWork, roles = [], names = [] }: StepColour) =>
+    work === undefined ? roles.some((one) => one === role) || names.some((name) => name === kind) : nodeWork?.includes(work);
   return stepColours.find(matches)?.className ?? 'settings';
 }
 

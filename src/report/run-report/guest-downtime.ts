@@ -1,6 +1,6 @@
 /** Computes how long each guest was down because of a run. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
-import { isMachineStep, buildNodeStepId, getStepKindWithoutStage, getStepStageName } from '../../model/plan/step.ts';
+import { isMachineStep, buildNodeStepId, getStepKindWithoutStage, getStepStageName, type StepName } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { isReportedAsStopping, listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { isAtOrAfter, measureAge, type Timeline } from '../../model/time/age.ts';
@@ -198,7 +198,7 @@ function listRollbackOutages(state: TimedRun): readonly Outage[] {
     if (known.status !== 'done' || !isMachineStep(step) || step.guest === undefined || getStepKindWithoutStage(step.kind) !== 'shut-down')
       return [];
     const { vmid } = step.guest;
-    const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/prove`);
+    const verification = state.steps.get(`${getStepStageName(step)}/${step.node}/${'prove' satisfies StepName}`);
     const toMs = verification?.status === 'done' ? verification.endedAtMs : findRecoveryTimeMs(vmid, known.endedAtMs, state);
     const watchedMs = verification?.status === 'done' ? verification.watchedMs : undefined;
     return [

@@ -8,7 +8,7 @@ import { describePauseWaitCondition, type PauseCode } from '../../model/run/paus
 import { listRemainingMachineWork, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatDurationExcludingPauses } from '../../model/time/active-duration.ts';
-import { buildNodeStepId, getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { buildNodeStepId, getStepKindWithoutStage, hasStepRole, type StepName } from '../../model/plan/step.ts';
 import {
   getEffectiveStepStatus,
   isRunOver,
@@ -97,13 +97,13 @@ function describeAppliedChanges(
   { node, stage, packages, rebooted, restartedCephDaemons = 0, failedReplicationJobs: jobs }: Omit<MachinePatchOutcome, 'atMs'>,
   { steps, plan }: RunState,
 ): string {
-  const issued = steps.get(`${stage ?? ''}/${node}/issue`);
+  const issued = steps.get(`${stage ?? ''}/${node}/${'issue' satisfies StepName}`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
   const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
   if (machine !== undefined) {
     // A planned restart leaves the journal's steps if the configuration has forbidden it since.
-    const dropped = machine.steps.find(({ id, kind }) => kind.endsWith(':restart') && !steps.has(id) && !rebooted);
+    const dropped = machine.steps.find(({ id, kind }) => hasStepRole({ kind }, 'restart') && !steps.has(id) && !rebooted);
     const done = machine.plannedWork.filter((work) => dropped === undefined || work !== `restart (${dropped.why})`);
     return [...done, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ') || 'not restarted';
   }
@@ -128,9 +128,7 @@ function describeChangesOfFailedTurn({ node, stage }: Omit<MachinePatchOutcome, 
 /** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
 function listPartialChanges({ node, stage = 'pve', steps }: MachineStatusRow, state: RunState): readonly string[] {
   const { phase, lastAtMs } = state;
-  const upgrade = steps.some(({ kind }) => /^(dnf-|apk-)?upgrade$/.test(getStepKindWithoutStage(kind)))
-    ? getInstalledPackages(node, state)
-    : undefined;
+  const upgrade = steps.some((step) => hasStepRole(step, 'package-upgrade')) ? getInstalledPackages(node, state) : undefined;
   const rebootState = state.steps.get(`${stage}/${node}/reboot`);
   const reboot = rebootState && getEffectiveStepStatus(rebootState);
   return [
@@ -351,7 +349,7 @@ const stepLabels: Readonly<Record<string, string>> = {
   prove: 'verify',
   tidy: 'clean up',
   calm: 'wait for the network',
-};
+} satisfies Partial<Record<StepName, string>>;
 
 /** Returns the label for a step kind, or for the last segment of a step id. */
 export function formatStepName(kind: string): string {

@@ -1,6 +1,6 @@
 /** This stage installs updates inside guests. A guest that needs a restart is restarted from its Proxmox node. */
 import type { MachinePatchStage } from '../../engine/runtime.ts';
-import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
+import type { MachineStepHandler, MachineStepHandlers } from '../../engine/steps/step-handler.ts';
 import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { readGuestsStoredOnMachine } from '../os-patching/steps/dependencies.ts';
@@ -8,19 +8,18 @@ import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
 import { selectGuestsToPatch } from './select-guests.ts';
 import { servesSmbOrNfs } from '../../gates/file-servers.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from './file-server-clients.ts';
+import { mapPackageSteps } from '../../model/packages/package-manager.ts';
 
 const common = createOsPatchingHandlers();
 const steps = {
   ...common,
   // The first wait comes before the snapshot, so that a rollback keeps what the writers have finished.
   snapshot: withWriterWait(common.snapshot),
-  upgrade: withWriterWait(withStorageConsumerCheck(common.upgrade)),
-  'dnf-upgrade': withWriterWait(withStorageConsumerCheck(common['dnf-upgrade'])),
-  'apk-upgrade': withWriterWait(withStorageConsumerCheck(common['apk-upgrade'])),
+  ...mapPackageSteps('upgrade', (_manager, step) => withWriterWait(withStorageConsumerCheck(common[step]))),
   'update-app': withWriterWait(withStorageConsumerCheck(common['update-app'])),
   restart: withWriterWait(common.restart),
   'shut-down': withWriterCheckBeforeRollback(common['shut-down']),
-};
+} satisfies MachineStepHandlers;
 
 /** The plan skips a guest that stores the disks of a running guest, but that guest may start later. A step that has had an effect is finished. */
 function withStorageConsumerCheck(handler: MachineStepHandler): MachineStepHandler {

@@ -3,7 +3,7 @@ import { findMachineConfig } from '../../config/machine-settings.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getHostShell } from '../../engine/run-context.ts';
-import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
 import { wrapQueryErrorAsStepNotStarted } from '../../engine/steps/transient-errors.ts';
 import type { MachinePatchStage } from '../../engine/runtime.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
@@ -27,14 +27,13 @@ import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
 import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { servesSmbOrNfs } from '../../gates/file-servers.ts';
+import { mapPackageSteps } from '../../model/packages/package-manager.ts';
 
 const name = 'machines';
 const common = createOsPatchingHandlers(storageServerHealthChecks);
 const steps = {
   ...common,
-  upgrade: wrapStepWithStorageServerOffline(common.upgrade),
-  'dnf-upgrade': wrapStepWithStorageServerOffline(common['dnf-upgrade']),
-  'apk-upgrade': wrapStepWithStorageServerOffline(common['apk-upgrade']),
+  ...mapPackageSteps('upgrade', (_manager, step) => wrapStepWithStorageServerOffline(common[step])),
   'update-app': wrapStepWithStorageServerOffline(common['update-app']),
   restart: wrapStepWithStorageServerOffline(withInterfaceNameCheck(common.restart)),
   'shut-down': addClientCheckBeforeRollback(common['shut-down']),
@@ -44,7 +43,7 @@ const steps = {
   settings: applyOmvSettingsHandler,
   'shut-guests': shutDownDependentGuestsHandler,
   'start-guests': startDependentGuestsHandler,
-};
+} satisfies MachineStepHandlers;
 
 /** Refuses the restart if a network interface would be renamed, because the machine would then be unreachable. */
 function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler {
@@ -83,7 +82,7 @@ function planServerSteps(
         ? []
         : [
             {
-              shortKind: 'shut-guests',
+              shortKind: 'shut-guests' as const,
               why: 'shutting down the guests that need this machine for their storage',
               handler: shutDownDependentGuestsHandler,
               dependants,
@@ -123,7 +122,7 @@ export const machinePatchingStage: MachinePatchStage = {
   undo: async (step, failure, context) => {
     const undo = (await planFailedSnapshotCleanUp(step, failure, context)) ?? planGuestRollback(step, failure, context, steps);
     // The snapshot was taken while the server was offline, so the server has to be brought online again after a rollback.
-    const startIndex = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
+    const startIndex = undo?.steps.findIndex(({ kind }) => kind === 'machines:start') ?? -1;
     if (undo === undefined || startIndex === -1) return undo;
     const bringOnline = {
       ...createMachineStep(name, step.node, 'open', bringStorageServerOnlineHandler, 'the server was offline when its snapshot was taken'),

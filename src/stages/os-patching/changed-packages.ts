@@ -3,7 +3,7 @@ import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
 import { isPackageSubset, revisePackageSet, type PackageSet } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
-import { getStepKindWithoutStage, type MachineStep } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, hasStepRole, type MachineStep } from '../../model/plan/step.ts';
 import { admitRevisedPlan, getAdmittedPlan } from '../../engine/planning/admit-revision.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
@@ -16,7 +16,7 @@ import { refreshMachineConnectionTarget } from './steps/define-step.ts';
 /** @throws PauseError if the machine would now get packages that the run may not install without the operator's consent. */
 export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan, context: RunContext): Promise<void> {
   const state = context.state();
-  const upgrade = steps.find(({ id, kind }) => kind.endsWith('upgrade') && state.steps.get(id)?.status === 'waiting');
+  const upgrade = steps.find((step) => hasStepRole(step, 'package-upgrade') && state.steps.get(step.id)?.status === 'waiting');
   if (set === undefined || upgrade === undefined || mayInstallOtherPackages(state, context.runtime.config)) return;
   const now = await runOrReturnSkipReason(node, context.runtime, () => readPackagesToInstall(upgrade, set, context));
   // The upgrade step checks again. It reports a machine that cannot be read, and changes that cannot be accepted.

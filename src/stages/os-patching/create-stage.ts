@@ -62,6 +62,8 @@ import { deleteMachineDownloads } from './steps/apt-cache.ts';
 import { findDependentReservation, toReservedSkip } from '../../gates/reservations.ts';
 import { skipReservedMachines } from './reserved-machines.ts';
 import { isRestartApproved } from '../../gates/approval-coverage.ts';
+import { getPackageStepName } from '../../model/packages/package-manager.ts';
+import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -131,7 +133,7 @@ export async function inspectMachineOrSkip(
  * @param getSpecifics Returns the parts of a machine's plan that differ between the stages.
  */
 export function createOsPatchingStage(
-  name: string,
+  name: MachineStageName,
   steps: OsPatchingHandlers,
   selectAll: (config: Config, cluster: ClusterState) => MachinePatchSelection,
   getSpecifics: (
@@ -152,7 +154,7 @@ export function createOsPatchingStage(
       if (runtime.config.upgrade === 'none') return [];
       return (await inspectMachines(selectForRun(runtime, cluster).machines, cluster, runtime, stop)).flatMap(({ machine, inspection }) => {
         if (inspection.kind === 'skipped' || inspection.tool === 'other' || inspection.commandOnly !== undefined) return [];
-        const stepWord = inspection.tool === 'apt' ? 'refresh' : (`${inspection.tool}-refresh` as const);
+        const stepWord = getPackageStepName(inspection.tool, 'refresh');
         const refresh = nonAptDistributions.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
         const step = {
           ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
@@ -236,7 +238,7 @@ interface StageSpecifics {
 }
 
 async function planStage(
-  stage: string,
+  stage: MachineStageName,
   inspected: readonly InspectedMachine[],
   records: readonly MachineRecord[],
   cluster: ClusterState,

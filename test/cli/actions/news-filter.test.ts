@@ -5,7 +5,6 @@ import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { createAlarmLog } from '../../../src/cli/actions/alarm-log.ts';
 import { createNewsFilter, type NewsFilter, type NewsFilterOptions } from '../../../src/cli/actions/news-filter.ts';
 import type { MachinePatchOutcome, RunState, StepState } from '../../../src/engine/journal/run-state.ts';
-import { buildMachineStepId } from '../../../src/engine/steps/step-ids.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import type { MachinePlan, Plan, SkipReason } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
@@ -33,7 +32,7 @@ const manualRun: RunState = { ...toRunState([began]), run: 'tonight', phase: 'fi
 const timerRun: RunState = { ...manualRun, trigger: 'timer', schedule: nightly, stages: ['guests'], beganAtMs: 0 };
 
 function buildStep(kind: string, stage = 'guests'): MachineStep {
-  return { id: buildMachineStepId(stage, wiki, kind), kind: `${stage}:${kind}`, node: wiki, why: '' } as MachineStep;
+  return { id: `${stage}/${wiki}/${kind}`, kind: `${stage}:${kind}`, node: wiki, why: '' } as MachineStep;
 }
 
 function startStep(kind: string, stage?: string) {

@@ -10,6 +10,7 @@ import {
   selectGuestsPatchedBeforeNodes,
 } from '../../../src/engine/machines/before-nodes.ts';
 import type { PlannedMachine } from '../../../src/engine/runtime.ts';
+import type { MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 const restarting = 'look upgrade restart prove';
 const underHa = 'look upgrade prove';
@@ -18,7 +19,14 @@ const underHa = 'look upgrade prove';
 function container(vmid: number, updates: readonly string[], words = restarting, more: Partial<PlannedMachine> = {}): PlannedMachine {
   const node = `ct ${vmid}`;
   const step = (word: string): MachineStep => {
-    return { id: `guests/${node}/${word}`, kind: `guests:${word}`, node, why: '', awaited: '', guest: { kind: 'lxc', vmid } };
+    return {
+      id: `guests/${node}/${word}`,
+      kind: `guests:${word as MachineStepName}`,
+      node,
+      why: '',
+      awaited: '',
+      guest: { kind: 'lxc', vmid },
+    };
   };
   const changes = updates.map((update) => {
     const [name = '', to = ''] = update.split('=');

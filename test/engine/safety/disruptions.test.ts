@@ -18,6 +18,7 @@ import type { RunEvent } from '../../../src/model/run/event.ts';
 import { wholeRunSubject } from '../../../src/model/run/hook.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { EngineHarness } from '../harness.ts';
+import type { MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 const { world } = parseScenario(
   `
@@ -41,7 +42,7 @@ const aroundNodes = { ...aroundGuests, for: 'nodes' };
 const aroundRun = { ...aroundGuests, for: 'run' };
 
 const nodeStep = (kind: string, node = 'pve2'): Step => ({ id: `pve/${node}/${kind}`, kind, node, why: '' }) as Step;
-const machineStep = (kind: string, more: object = {}): MachineStep => ({
+const machineStep = (kind: MachineStepName, more: object = {}): MachineStep => ({
   id: `machines/nas/${kind}`,
   kind: `machines:${kind}`,
   node: 'nas',

@@ -35,7 +35,7 @@ const unrecorded: readonly [when: string, options: TestStepOptions, events: read
   ['is no longer in the journal', didNothing, [started], { id: 'test/lamp/other' }],
   ['was still preparing', didNothing, [{ ...started, isPreparing: true }]],
   ['has its result already', didNothing, [started, { type: 'step.abandoned', step, effect: 'partial', installed: buildPackageSet() }]],
-  ['has no handler in this release', didNothing, [started], { kind: 'test:other' }],
+  ['has no handler in this release', didNothing, [started], { kind: 'test:other' as MachineStep['kind'] }],
   ['has a handler that cannot tell', {}, [started]],
   ['is on a machine that cannot be read', { readPartialResult: () => Promise.reject(new UnreadableStateError('no answer')) }, [started]],
 ];

@@ -3,6 +3,7 @@ import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
 import { createMachineStep, type MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
 import { runOrReturnSkipReason } from '../../../src/engine/steps/failures.ts';
 import type { PlannedMachine, MachinePatchStage } from '../../../src/engine/runtime.ts';
+import type { MachineStageName, MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 /** These are the stage's machines. A broken lamp never lights, and the other faulty ones throw unexpected errors. */
 export const bulbs = new Map<string, 'old' | 'new' | 'broken' | 'odd at a look' | 'odd in its turn' | 'odd afterwards'>();
@@ -26,9 +27,13 @@ const replace: MachineStepHandler = {
   }),
 };
 
+// A real stage declares these names in `machine-steps.ts`.
+const stageName = 'lamps' as MachineStageName;
+const stepName = 'replace' as MachineStepName;
+
 export const lamps: MachinePatchStage = {
   name: 'lamps',
-  steps: { replace },
+  steps: { [stepName]: replace },
   plan: async (site) => {
     const due = [...bulbs].filter(([, bulb]) => bulb !== 'new').map(([lamp]) => lamp);
     const machines: PlannedMachine[] = [];
@@ -39,7 +44,7 @@ export const lamps: MachinePatchStage = {
         return {
           stage: 'lamps',
           node: lamp,
-          steps: [createMachineStep('lamps', lamp, 'replace', replace, 'its bulb is old')],
+          steps: [createMachineStep(stageName, lamp, stepName, replace, 'its bulb is old')],
           plannedWork: ['a new bulb'],
         };
       });

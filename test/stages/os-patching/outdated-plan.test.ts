@@ -5,10 +5,11 @@ import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { explainOutdatedPlan } from '../../../src/stages/os-patching/outdated-plan.ts';
 import { config, guest, packageSet } from '../../builders/cluster.ts';
+import type { MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 const planned = guest(201, { name: 'app', tags: ['web'] });
 
-function step(kind: string, more: Partial<MachineStep> = {}): MachineStep {
+function step(kind: MachineStepName, more: Partial<MachineStep> = {}): MachineStep {
   const id = `guests/vm 201 (app)/${kind}`;
   const machine = { node: 'vm 201 (app)', guest: { kind: 'qemu', vmid: 201 }, plannedGuest: planned } as const;
   return { id, kind: `guests:${kind}`, why: '', ...machine, ...more } as MachineStep;

@@ -1,5 +1,5 @@
 /** Collects the step handlers for guests and other machines. Each handler is keyed by the last part of its step ID, such as `upgrade`. */
-import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import type { MachineStepHandler, MachineStepHandlers } from '../../../engine/steps/step-handler.ts';
 import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
 import { createHealthComparisonStepHandlers } from '../verification/baseline.ts';
@@ -55,7 +55,7 @@ const sharedHandlers = {
   'drop-snapshot': withGuestLockAndSync(deleteSnapshotHandler, { sync: () => maxSyncWaitForDeletionMs }),
   'drop-backup': deleteEarlierBackupsHandler,
   ...nonAptHandlers,
-};
+} satisfies MachineStepHandlers;
 
 export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createHealthComparisonStepHandlers>;
 

@@ -7,11 +7,12 @@ import {
   type TemporaryChange,
 } from '../../../model/run/temporary-change.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
-import { buildNodeStepId, isMachineStep, getStepKindWithoutStage, type Step, type StepKind } from '../../../model/plan/step.ts';
+import { buildNodeStepId, isMachineStep, hasStepRole, type Step, type StepKind } from '../../../model/plan/step.ts';
 import { listMovesOfGuest, type RunState, type StepState } from '../../../engine/journal/run-state.ts';
 import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
 import type { Timeline } from '../../../model/time/age.ts';
 import { isTakenDownByRun } from '../guest-decisions/guest-state.ts';
+import type { StepRole } from '../../../model/plan/machine-steps.ts';
 
 /**
  * Plans what to revert when a run pauses.
@@ -195,14 +196,12 @@ function isBalancer({ kind }: TemporaryChange): boolean {
 
 /** A rollback begins with `reject`. From then on, no guest may return to its node before that is verified. */
 const mutatingNodeStepKinds: readonly StepKind[] = ['reject', 'upgrade', 'protect', 'reboot'];
-const mutatingStageStepPattern = /(^|-)(upgrade|restart)$|^(update-app|settings)$/;
-const rollbackStepKinds: readonly string[] = ['shut-down', 'roll-back', 'start'];
+const mutatingRoles: readonly StepRole[] = ['package-upgrade', 'update-command', 'settings', 'restart'];
 
 /** A node stays out of service until its turn is over. Any other machine can serve between two steps, unless it is being rolled back. */
 function keepsMachineOutOfService({ step, status }: StepState): boolean {
   if (!isMachineStep(step)) return status !== 'waiting' && mutatingNodeStepKinds.includes(step.kind);
-  const kind = getStepKindWithoutStage(step.kind);
-  return rollbackStepKinds.includes(kind) ? status !== 'done' : status === 'in-flight' && mutatingStageStepPattern.test(kind);
+  return hasStepRole(step, 'rollback') ? status !== 'done' : status === 'in-flight' && hasStepRole(step, ...mutatingRoles);
 }
 
 /**

@@ -10,13 +10,14 @@ import type { RunEvent, RunEventPayload, StepCrashRecoveryData } from '../../../
 import { backUpGuestHandler } from '../../../../src/stages/os-patching/backup/backup-step.ts';
 import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/steps/define-step.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
+import type { MachineStepName } from '../../../../src/model/plan/machine-steps.ts';
 
 export const title = 'ct 120 (media)';
 export const currentRun = '20260301-0400-0a84';
 export const firstRun = '20260215-0400-0001';
 export const hourMs = 3_600_000;
 
-export function buildStep(name: string, fields: Partial<MachineStep> = {}): MachineStep {
+export function buildStep(name: MachineStepName, fields: Partial<MachineStep> = {}): MachineStep {
   return {
     ...createMachineStep('guests', fields.node ?? title, name, backUpGuestHandler, ''),
     guest: { kind: 'lxc', vmid: 120 },
@@ -39,7 +40,7 @@ export interface TurnSpec {
 
 export function buildTurnEvents({ done, waiting = [], fields, volume, baseline = {}, end }: TurnSpec): readonly RunEvent[] {
   const node = fields?.node ?? title;
-  const steps = [...done, ...waiting].map((name) => buildStep(name, fields));
+  const steps = [...done, ...waiting].map((name) => buildStep(name as MachineStepName, fields));
   const machines = [{ stage: 'guests', node, steps, plannedWork: [] }];
   return [
     { type: 'plan.made', plan: { takenAtMs: 0, nodePlans: [], machines, skippedMachines: [] } },
