@@ -54,8 +54,9 @@ const temporaryChangeLayout = { onBehalfOf: true, offlineServices: true, hasMess
 const finding = { headline: true, evidence: true, advice: true } as const;
 const plainFinding = { headline: false, evidence: false, advice: false } as const;
 const pause = { ...finding, acceptable: finding } as const;
-const postRunCheck = { displacedGuests: true, unreachableNodes: true, uncheckedReason: true } as const;
-const skipReason = { remedy: true } as const;
+const notes = { causes: plainFinding } as const;
+const postRunCheck = { unresponsive: notes, displacedGuests: true, unreachableNodes: true, uncheckedReason: true } as const;
+const skipReason = { ...notes, remedy: true } as const;
 
 export const planLayout = {
   nodePlans: { guests: { method: true } },
@@ -100,6 +101,10 @@ const eventLayout = {
   change: temporaryChangeLayout,
   plan: planLayout,
   ...pause,
+  ...notes,
+  failed: notes,
+  unfinished: notes,
+  unhealthy: notes,
   postponed: plainFinding,
   limit: { ...plainFinding, stuckGuests: { method: false } },
   findings: finding,

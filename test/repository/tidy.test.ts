@@ -37,7 +37,7 @@ function withoutComments(text: string): string {
 const sources = ['src', 'sim'].flatMap(readSources);
 const outside = ['test', 'lab', 'bench', 'docgen'].flatMap(readSources);
 
-const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
+const foundation = ['src/model/', 'src/compat/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
 const runState = [
   'src/engine/journal/run-state.ts',
@@ -52,11 +52,12 @@ const runState = [
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
+  'src/compat/': ['src/model/'],
   'src/ports/': ['src/model/'],
   'src/config/': ['src/model/'],
-  'src/clients/': ['src/model/', 'src/ports/'],
+  'src/clients/': ['src/model/', 'src/compat/', 'src/ports/'],
   // Gates are pure decisions, so they see no port and no client.
-  'src/gates/': ['src/model/', 'src/config/'],
+  'src/gates/': ['src/model/', 'src/compat/', 'src/config/'],
   // The engine gets its stages as a parameter.
   'src/engine/': foundation,
   // Stages use the estimates that users see to decide whether a turn fits into a maintenance window.

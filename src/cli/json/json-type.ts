@@ -24,6 +24,7 @@ interface FieldOptions {
   readonly formerly?: string;
   /** Deprecates a field that has no equivalent under another name, and names what to read instead. */
   readonly replacedBy?: string;
+  readonly isInternal?: true;
 }
 
 type Field<T> = readonly [type: JsonType<T>, description: string, options?: FieldOptions];
@@ -46,6 +47,9 @@ export const texts = list(text);
 export const numbers = list(number);
 /** A boolean that may be missing instead of false. */
 export const flag = optional(boolean);
+
+/** Describes a field that is working data, and is left out of the output. */
+export const internalField: Field<unknown> = [{ toSchema: () => z.never(), render: () => undefined }, '', { isInternal: true }];
 
 /** A text that may contain commands to paste. They are listed in the field `commands`. */
 export const advice: JsonType<string> = {
@@ -106,6 +110,7 @@ function getNames(key: string, { as, formerly }: FieldOptions = {}): { readonly 
 function buildShape(fields: AnyFields): z.ZodRawShape {
   const shape: Record<string, z.ZodType> = {};
   for (const [key, [type, description, options]] of Object.entries(fields)) {
+    if (options?.isInternal === true) continue;
     const { current, deprecated } = getNames(key, options);
     const schema = type.isOptional ? type.toSchema().optional() : type.toSchema();
     shape[current] =

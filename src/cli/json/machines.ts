@@ -2,7 +2,7 @@
 import { parseGuestTitle, type GuestNameParts } from '../../model/guests/guest-title.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { runOutcomes, type NamedMachineOutcome } from '../../model/run/outcome.ts';
-import { list, named, number, object, oneOf, optional, text, type Fields, type JsonType } from './json-type.ts';
+import { list, named, number, object, oneOf, optional, text, type Fields, type JsonType, internalField } from './json-type.ts';
 
 export const guestKind = oneOf('qemu', 'lxc');
 
@@ -50,4 +50,5 @@ export const machineOutcomesField = [
 export const healthProblem = object<HealthProblem>({
   subject: [machineTitle, 'The affected node, guest, machine or device.'],
   problem: [text, 'What does not work.'],
+  causes: internalField,
 });

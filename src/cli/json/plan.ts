@@ -27,6 +27,7 @@ import {
   text,
   texts,
   verbatim,
+  internalField,
 } from './json-type.ts';
 import { guestFields, machineField, machineTitle } from './machines.ts';
 import { packageSet, withheldUpdate } from './packages.ts';
@@ -156,6 +157,7 @@ export const skippedMachines = list(
     object<SkippedMachine>({
       subject: [machineTitle, 'The name in plans and logs.'],
       why: [text, 'Why it is left out.', { as: 'reason' }],
+      causes: internalField,
       remedy: [optional(advice), 'What would get it patched.', { formerly: 'lift' }],
       upToDate: [flag, 'True if it needs nothing.'],
       isOnHold: [flag, 'True if the machine or its node is on hold.'],

@@ -15,7 +15,7 @@ import type { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { changedField, objectWithChanged } from './changed.ts';
 import { findings, pause, warnings } from './findings.ts';
 import { inventorySummary } from './inventory.ts';
-import { boolean, flag, list, named, number, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
+import { boolean, flag, list, named, number, object, oneOf, optional, text, texts, type Fields, internalField } from './json-type.ts';
 import {
   guestFields,
   healthProblem,
@@ -77,6 +77,7 @@ export const turnResult = named(
     packages: [number, 'The number of packages installed.'],
     rebooted: [boolean, 'True if the machine was restarted.'],
     left: remainingWorkField,
+    causes: internalField,
     ranUpdateCommand: [flag, 'True if its `update` command ran.'],
     failed: [flag, 'True if the turn failed.'],
     givenUp: [flag, 'True if the node could not be drained.', { as: 'drainFailed' }],
@@ -197,7 +198,11 @@ const clusterStatusFields: Fields<ClusterStatus> = {
 
 type OutcomeWithRun = Extract<RunExecutionResult, { state: unknown }>['kind'];
 
-const unfinishedMachine = object<UnfinishedMachine>({ node: machineField, left: [texts, 'What was left undone.', { as: 'notes' }] });
+const unfinishedMachine = object<UnfinishedMachine>({
+  node: machineField,
+  causes: internalField,
+  left: [texts, 'What was left undone.', { as: 'notes' }],
+});
 
 export const runStatusOutput = named(
   'RunStatus',

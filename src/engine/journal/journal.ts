@@ -12,6 +12,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { OldDocumentMask } from '../../model/secrets/old-documents.ts';
 import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
+import { upgradeEvent } from '../../compat/events.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
@@ -129,7 +130,9 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     .slice(0, -1)) {
     const index = entries.length;
     try {
-      const entry = mask.maskDocument(parseLine(index, line, lastHash), line);
+      const stored = mask.maskDocument(parseLine(index, line, lastHash), line);
+      const isCurrent = line.startsWith(`{"v":${journalVersion},`);
+      const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(stored.event, state?.warnings ?? []) };
       state = reduce(entry);
       entries.push(entry);
     } catch (error) {

@@ -2,10 +2,7 @@
 import { findEndOfCancelledPauseMs } from '../../model/time/active-duration.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
-  getBootedKernel,
-  getGuestNotMovedReason,
   parallelStepGroupIds,
-  wasNodeSkippedAfterFailedDrain,
   type JournalEntry,
   type StepCrashRecoveryData,
   type RunEvent,
@@ -29,10 +26,12 @@ import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts
 import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
+import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';
+import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../compat/event-fields.ts';
 
 type RunningStep = Extract<StepState, { status: 'in-flight' }>;
 
-const outdatedCephNote = 'its Ceph daemons still run old code';
+const outdatedCephNote = toRemark('its Ceph daemons still run old code');
 
 /**
  * Computes a run's state from its entries, or returns `undefined` if there are none.
@@ -255,8 +254,8 @@ function reduceEvent(
       const { type, ...done } = event;
       // The note about outdated Ceph daemons stays until the `ceph.done` event replaces it. If the run ends before that event, its result
       // still shows that the daemons need a restart.
-      const left = done.hasOutdatedCeph === true ? [...done.left, outdatedCephNote] : done.left;
-      state.nodesDone.push({ ...done, left, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
+      const notes = done.hasOutdatedCeph === true ? toNoteFields([...listCauses(done), outdatedCephNote]) : {};
+      state.nodesDone.push({ ...done, ...notes, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
       removeUnfinishedSteps(state, event.node);
       return {};
     }
@@ -265,10 +264,10 @@ function reduceEvent(
       const turn = state.nodesDone[index];
       if (turn === undefined) throw new Error(`the journal records Ceph restarts on ${event.node} before that node has finished patching`);
       const { hasOutdatedCeph, ...rest } = turn;
-      const left = [...turn.left.filter((note) => note !== outdatedCephNote), ...event.left];
+      const kept = listCauses(turn).filter(({ headline }) => headline !== outdatedCephNote.headline);
       state.nodesDone[index] = {
         ...rest,
-        left,
+        ...toNoteFields([...kept, ...event.left.map(toRemark)]),
         atMs: at,
         restartedCephDaemons: event.restarted,
         ...(event.left.length === 0 ? {} : { hasOutdatedCeph: true }),

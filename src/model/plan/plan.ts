@@ -10,6 +10,7 @@ import type { KernelDecisions } from '../cluster/kernel-waits.ts';
 import type { RunTargets } from './targets.ts';
 import type { EndedWorkloads } from '../health/workload.ts';
 import type { BackupJob } from '../guests/backup-job.ts';
+import type { Cause } from '../run/cause.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -207,6 +208,8 @@ export interface SkippedMachine extends SkipReason {
 
 export interface SkipReason {
   readonly why: string;
+  /** The parts of `why`, if it includes advice. */
+  readonly causes?: readonly Cause[];
   /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
   readonly remedy?: string;
   /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */

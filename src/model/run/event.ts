@@ -24,6 +24,7 @@ import type { RunTargets } from '../plan/targets.ts';
 import type { CompletedListRefresh } from './list-refresh.ts';
 import type { CopyCheck } from '../records/guest-copy.ts';
 import type { NodeLimit } from './node-limit.ts';
+import { listCauses, type Cause, type TurnNotes } from './cause.ts';
 
 export type RunEvent =
   | {
@@ -119,6 +120,8 @@ export type RunEvent =
       readonly before?: NodeHealthBaseline;
       /** The reason why the node is not rebooted although it needs a reboot. */
       readonly left?: string;
+      /** The parts of `left`. */
+      readonly causes?: readonly Cause[];
       /** True if the node is not rebooted and its Ceph daemons still run the binaries from before an upgrade. */
       readonly hasOutdatedCeph?: true;
       /** True if a single server's reboot is left out, because its guests may not be shut down. */
@@ -257,6 +260,8 @@ export type RunEvent =
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
+      /** The lines of `left` as data. Use `listCauses` to read them. */
+      readonly causes?: readonly Cause[];
       /** True if the machine's `update` command exited with code 0. The exit code does not show whether the command changed anything. */
       readonly ranUpdateCommand?: true;
       /** True if the node could not be drained, so the run skipped it and continued. */
@@ -359,9 +364,8 @@ export type PartialStepResult =
   | { readonly effect: 'partial'; readonly installed: PackageSet };
 
 /** A node or machine that a cancelled run leaves failed, rolled back or partly patched. `left` describes its state and what remains to do. */
-export interface UnfinishedMachine {
+export interface UnfinishedMachine extends TurnNotes {
   readonly node: string;
-  readonly left: readonly string[];
 }
 
 /**
@@ -380,6 +384,8 @@ export type RunEventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent,
 export interface MachinePatchFailure {
   readonly why: string;
   readonly undone: string;
+  /** Both texts as data. It is missing up to 0.8.0. */
+  readonly causes?: readonly [why: Cause, undone: Cause];
 }
 
 /** The node that an HA guest is on when a drain or return ends. Up to 0.5.0, this is the only record of the HA manager's moves. */
@@ -439,25 +445,14 @@ export interface JournalEntry {
   readonly clock?: ClockStamp;
 }
 
-// Journals written by 0.1.0 lack some event fields, so the functions below fall back to parsing the event's message text.
-
-/** Returns the kernel that a node was running after its reboot. */
-export function getBootedKernel({ step, kernel, detail = '' }: Extract<RunEvent, { type: 'step.done' }>): string | undefined {
-  return kernel ?? (step.endsWith('/reboot') ? /^kernel ([^\s,;]+)/.exec(detail)?.[1] : undefined);
-}
-
-/** Returns the reason why a guest stays on its current node. */
-export function getGuestNotMovedReason({ stays, headline }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
-  return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(headline)?.[1];
-}
-
-export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {
-  return givenUp ?? left.some((why) => why.startsWith('given up: '));
-}
-
 /** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
 export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
   return upToDate === true ? [] : left.filter((why) => !isSkippedAsUpToDate({ why }));
+}
+
+/** Lists the same work as `listRemainingMachineWork`, as data. */
+export function listRemainingCauses(turn: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left' | 'causes'>): readonly Cause[] {
+  return listRemainingMachineWork(turn).length === 0 ? [] : listCauses(turn);
 }
 
 /** Returns true if an `update` command was the only work on the machine, in which case it is unknown whether anything was patched. */

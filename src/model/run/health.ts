@@ -1,5 +1,6 @@
 /** Types for comparing a machine's health before and after a run disrupts it. The baseline and the problems found are stored in the journal. */
 import type { GuestIdentity, GuestKind } from '../guests/guest.ts';
+import { formatCause, toRemark, type Cause } from './cause.ts';
 
 /** The probe that runs commands inside a machine. This name is stored in journals, so it must not change. */
 export const shellProbe = 'its shell';
@@ -86,6 +87,16 @@ export interface HealthProblem {
   /** The name of the affected node, guest, machine or device. */
   readonly subject: string;
   readonly problem: string;
+  /** The parts of `problem`, if it includes advice. */
+  readonly causes?: readonly Cause[];
+}
+
+export function toHealthProblem(subject: string, cause: Cause): HealthProblem {
+  return { subject, problem: formatCause(cause), causes: [cause] };
+}
+
+export function listProblemCauses({ problem, causes }: HealthProblem): readonly Cause[] {
+  return causes ?? [toRemark(problem)];
 }
 
 export function formatHealthProblem({ subject, problem }: HealthProblem): string {

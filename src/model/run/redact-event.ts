@@ -8,6 +8,7 @@ export const proseFields: ReadonlySet<string> = new Set([
   'headline',
   'evidence',
   'advice',
+  'preconditions',
   'takesBack',
   'why',
   'detail',

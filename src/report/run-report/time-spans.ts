@@ -1,10 +1,11 @@
 /** Reconstructs from a run's journal when each step, pause and interruption began and ended. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
+import type { JournalEntry } from '../../model/run/event.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 import { findEndOfCancelledPauseMs, getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import type { StepId } from '../../model/plan/step.ts';
 import { createJournalReducer } from '../../engine/journal/run-state-reducer.ts';
+import { getBootedKernel } from '../../compat/event-fields.ts';
 
 /** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {

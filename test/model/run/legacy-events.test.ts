@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../../src/model/run/event.ts';
+import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../../src/compat/event-fields.ts';
 
 const kernels: readonly [step: string, detail: string | undefined, kernel: string | undefined][] = [
   ['pve/pve2/reboot', 'kernel 6.17.4-2-pve', '6.17.4-2-pve'],

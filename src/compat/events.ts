@@ -1,0 +1,11 @@
+import type { RunEvent, RunEventPayload } from '../model/run/event.ts';
+import { restoreCauses, restoreWaveCauses } from './turn-notes.ts';
+
+/** Adds the fields that an earlier release has stored only as part of a sentence. */
+export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload<'warned'>[]): RunEvent {
+  if (event.type === 'node.done') return restoreCauses(event, warnings);
+  if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };
+  if (event.type === 'run.abandoned' && event.unfinished !== undefined)
+    return { ...event, unfinished: event.unfinished.map((machine) => restoreCauses(machine, warnings)) };
+  return event;
+}

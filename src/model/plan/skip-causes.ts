@@ -1,0 +1,15 @@
+/** The summary of a run shows no remedies, so some reasons for a skip have their advice in `why` too. They keep its parts in `causes`. */
+import type { SkipReason } from './plan.ts';
+import { formatCause, type Cause } from '../run/cause.ts';
+
+export function toSkipFields(...causes: readonly Cause[]): Pick<SkipReason, 'why' | 'causes'> {
+  return { why: causes.map(formatCause).join('; '), ...(causes.some(({ advice }) => advice !== undefined) ? { causes } : {}) };
+}
+
+export function listSkipCauses({ why, causes }: Pick<SkipReason, 'why' | 'causes'>): readonly Cause[] {
+  return causes ?? [{ code: 'turn.skipped', headline: why }];
+}
+
+export function appendSkipReason(reason: SkipReason, added: SkipReason): SkipReason {
+  return { ...reason, ...toSkipFields(...listSkipCauses(reason), ...listSkipCauses(added)) };
+}
