@@ -34,6 +34,7 @@ import {
 import type { Obstacle } from '../model/run/obstacle.ts';
 import type { GuestFacts } from '../model/guests/guest.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
+import type { Cause } from '../model/run/cause.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -187,7 +188,7 @@ export interface MachinePatchStage {
   /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: Config): number;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
-  findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
+  findSkipReason?(machinePlan: MachinePlan, context: RunContext): Cause | undefined;
   /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */
   admitResumedTurn?(machinePlan: MachinePlan, context: RunContext): Promise<void>;
   /** Registers in `context.hosts` how the step's machine is reached now. A process knows that only of the machines that it has worked on. */
@@ -221,7 +222,7 @@ export interface MachinePatchStage {
   /** Removes what is no longer needed once the final health check is over. */
   readonly cleanUpAfterRun?: (unhealthy: readonly HealthProblem[], context: RunContext) => Promise<void>;
   /** Returns additional notes for the user about a machine that failed at this step. */
-  afterFailure?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
+  afterFailure?(step: MachineStep, context: RunContext): Promise<readonly Cause[]>;
 }
 
 /** The estimated duration (95th percentile) of one part of the work on a machine, such as its reboot. */
@@ -252,11 +253,11 @@ export interface MachineFailure extends Pick<PauseError, 'code' | 'reason'> {
 export interface MachineUndoPlan {
   readonly steps: readonly MachineStep[];
   /** The message to report after the undo, including what the user can do next. */
-  readonly undone: string;
+  readonly undone: Cause;
 }
 
 export interface FailureConclusion {
-  readonly notes: readonly string[];
+  readonly notes: readonly Cause[];
   readonly unrelatedDamage?: readonly string[];
   readonly isUpdateBlamed?: boolean;
   readonly faultyPool?: string;

@@ -4,7 +4,7 @@ import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason } from '../../model/plan/plan.ts';
-import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { listRemainingCauses } from '../../model/run/event.ts';
 import { isScheduleSuccess, type UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -14,25 +14,36 @@ import type { MachinePatchOutcome, RunState } from './run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
+import type { Cause } from '../../model/run/cause.ts';
+import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
+import { listProblemCauses } from '../../model/run/health.ts';
+
+export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {
+  readonly causes: readonly Cause[];
+}
 
 /** Lists each machine that still has work after the run, with its most serious reason. */
 export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachine[] {
+  return listUnpatchedCauses(state).map(({ subject, causes, ...rest }) => ({ subject, why: toSkipFields(...causes).why, ...rest }));
+}
+
+export function listUnpatchedCauses(state: RunState): readonly UnpatchedCauses[] {
   const all = [
     ...listLostSecurityUpdates(state),
     ...state.nodesDone.flatMap((turn) =>
-      listRemainingMachineWork(turn).map((why) => ({ subject: turn.node, why, preventsSuccess: hasTurnLeftFault(turn, state) })),
+      listRemainingCauses(turn).map((cause) => ({ subject: turn.node, causes: [cause], preventsSuccess: hasTurnLeftFault(turn, state) })),
     ),
-    ...(state.unhealthy ?? []).map(({ subject, problem }) => ({ subject, why: problem, preventsSuccess: true })),
+    ...(state.unhealthy ?? []).map((problem) => ({ subject: problem.subject, causes: listProblemCauses(problem), preventsSuccess: true })),
     ...listSkippedMachines(state)
       .filter((skipped) => !isSkippedAsUpToDate(skipped))
       .map((skipped) => ({
         subject: skipped.subject,
-        why: skipped.why,
+        causes: listSkipCauses(skipped),
         ...omitUndefined({ remedy: skipped.remedy }),
         preventsSuccess: skipped.isReserved === true ? isHeldUpByReservation(skipped.subject, state) : !isSkipExpected(skipped),
       })),
   ];
-  const bySubject = new Map<string, UnpatchedMachine>();
+  const bySubject = new Map<string, UnpatchedCauses>();
   for (const machine of [...all.filter(({ preventsSuccess }) => preventsSuccess), ...all])
     if (!bySubject.has(machine.subject)) bySubject.set(machine.subject, machine);
   return [...bySubject.values()];
@@ -57,11 +68,13 @@ export function isSkipExpected({ isExpected, hasSkippedUpdates, onlyNeedsRestart
   return [isExpected, hasSkippedUpdates, onlyNeedsRestart, awaitsNextRestart].includes(true);
 }
 
-function listLostSecurityUpdates({ plan, schedule }: RunState): readonly UnpatchedMachine[] {
+function listLostSecurityUpdates({ plan, schedule }: RunState): readonly UnpatchedCauses[] {
   const remedy = withholdingTexts.unavailable.describeRemedy(schedule?.name);
   return (plan === undefined ? [] : listUpdatesLeftByApproval(plan)).flatMap(({ subject, withheld }) => {
     const lost = listUnavailableUpdates({ withheld }).filter(isSecurityUpdate);
-    return lost.length === 0 ? [] : [{ subject, why: describeLostSecurityUpdates(lost), remedy, preventsSuccess: true }];
+    return lost.length === 0
+      ? []
+      : [{ subject, causes: listSkipCauses({ why: describeLostSecurityUpdates(lost) }), remedy, preventsSuccess: true }];
   });
 }
 

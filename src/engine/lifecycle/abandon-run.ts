@@ -22,7 +22,7 @@ import { executeRevertSteps } from './revert-changes.ts';
 import { listUnfinishedMachines } from './unfinished-work.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import { type HealthProblem, listProblemCauses } from '../../model/run/health.ts';
 import type { Rollback } from '../../model/run/rollback.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';
@@ -30,6 +30,7 @@ import type { Step } from '../../model/plan/step.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { needsUndo } from '../../gates/postponement.ts';
 import { PauseError, type Postponement } from '../../model/run/pause.ts';
+import { formatCauseWithoutAdvice, toNoteFields } from '../../model/run/cause.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -136,13 +137,20 @@ async function recordEndOfRun(
 ): Promise<void> {
   const unfinished = [
     ...(await listUnfinishedMachines(context)),
-    ...damaged.map(({ subject, problem }) => ({ node: subject, left: [problem] })),
+    ...damaged.map((problem) => ({ node: problem.subject, ...toNoteFields(listProblemCauses(problem)) })),
   ];
   await endAllDisruptions(context, 'cancelled');
   await runHooksAfterRun((cause.refused ?? cause.postponed) === undefined ? 'cancelled' : 'failed', context);
   const [nodes] = await Promise.all([context.runtime.stages.nodes.listFinalNodeProblems(context), removeFinishedUnits(context)]);
   const unhealthy = [...damaged, ...nodes];
-  for (const { subject, problem } of unhealthy) await context.record({ type: 'warned', subject, headline: problem, advice: '' });
+  for (const problem of unhealthy)
+    for (const cause of listProblemCauses(problem))
+      await context.record({
+        type: 'warned',
+        subject: problem.subject,
+        headline: formatCauseWithoutAdvice(cause),
+        advice: cause.advice ?? '',
+      });
   await context.record({
     type: 'run.abandoned',
     outstanding: formatUnrevertedChanges(context.state().temporaryChanges, context.state()),

@@ -12,6 +12,7 @@ import { limitPlanToApproval } from '../planning/approved-versions.ts';
 import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
 import { queryAllNonNodeStages } from './query-stages.ts';
+import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
 
 /**
  * Plans a run over all stages from the current state.
@@ -98,7 +99,8 @@ async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: Cl
 }
 
 function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
-  return { ...skipped, why: toSingleLine(skipped.why, maxReasonLength) };
+  const causes = listSkipCauses(skipped).map((cause) => ({ ...cause, headline: toSingleLine(cause.headline, maxReasonLength) }));
+  return { ...skipped, ...toSkipFields(...causes) };
 }
 
 /** Lists the selected stages that have no machines configured, so that the plan can point this out to the user. */

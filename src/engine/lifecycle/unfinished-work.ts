@@ -2,7 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
 import { rebootAlwaysReason } from '../../model/restart-need.ts';
-import { listRemainingMachineWork, type UnfinishedMachine } from '../../model/run/event.ts';
+import { type UnfinishedMachine, listRemainingCauses } from '../../model/run/event.ts';
 import { getInstalledPackages } from '../journal/machine-changes.ts';
 import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
@@ -10,23 +10,24 @@ import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-o
 import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../machines/turn-progress.ts';
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunContext } from '../run-context.ts';
+import { toNoteFields, type Cause } from '../../model/run/cause.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
   const isInterrupted = ({ node }: { readonly node: string }) => !isMachineFinishedOrSkipped(node, context);
   const nodes = (state.plan?.nodePlans ?? [])
     .filter(isInterrupted)
-    .map(({ node }) => ({ node, left: describeInterruptedNode(node, state) }));
+    .map(({ node }) => ({ node, ...toNoteFields(describeInterruptedNode(node, state)) }));
   const machines = await Promise.all(
     (state.plan?.machines ?? [])
       .filter(isInterrupted)
-      .map(async (machinePlan) => ({ node: machinePlan.node, left: await describeInterruptedMachine(machinePlan, context) })),
+      .map(async (machinePlan) => ({ node: machinePlan.node, ...toNoteFields(await describeInterruptedMachine(machinePlan, context)) })),
   );
-  const finished = state.nodesDone.map((done) => ({ node: done.node, left: listRemainingMachineWork(done) }));
+  const finished = state.nodesDone.map((done) => ({ node: done.node, ...toNoteFields(listRemainingCauses(done)) }));
   return [...finished, ...nodes, ...machines].filter(({ left }) => left.length > 0);
 }
 
-function describeInterruptedNode(node: string, state: RunState): readonly string[] {
+function describeInterruptedNode(node: string, state: RunState): readonly Cause[] {
   const { steps, waves } = state;
   const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => {
     const stepState = steps.get(buildNodeStepId(node, kind));
@@ -35,19 +36,29 @@ function describeInterruptedNode(node: string, state: RunState): readonly string
   const reboot = getStatus('reboot');
   const runAgain = `proxroll run${formatScheduleOption(state.schedule?.name)}`;
   if (getStatus('upgrade') === 'in-flight' || getInstalledPackages(node, state).extent === 'part')
-    return [`its upgrade may be incomplete; next: on ${node}: dpkg --audit`];
-  if (reboot === 'in-flight') return [`its reboot was not completed; next: check the node, then: ${runAgain}`];
-  if (reboot === 'done') return getStatus('rejoin') === 'done' ? [] : ['rebooted, but not verified; next: proxroll check'];
+    return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: `on ${node}: dpkg --audit` }];
+  if (reboot === 'in-flight')
+    return [{ code: 'turn.interrupted', headline: 'its reboot was not completed', advice: `check the node, then: ${runAgain}` }];
+  if (reboot === 'done')
+    return getStatus('rejoin') === 'done'
+      ? []
+      : [{ code: 'turn.interrupted', headline: 'rebooted, but not verified', advice: 'proxroll check' }];
   if (getStatus('upgrade') !== 'done') return [];
   // An ordinary run would find no reason to reboot a node that has nothing left to install.
   const isOnlyRequested = state.plan?.nodePlans.some((plan) => plan.node === node && plan.rebootReasons.includes(rebootAlwaysReason));
   if (reboot === 'waiting')
-    return [`upgraded, but not rebooted; next: ${isOnlyRequested === true ? `proxroll run --reboot-only ${node}` : runAgain}`];
+    return [
+      {
+        code: 'restart.due',
+        headline: 'upgraded, but not rebooted',
+        advice: isOnlyRequested === true ? `proxroll run --reboot-only ${node}` : runAgain,
+      },
+    ];
   const isVerified = waves.some(({ wave }) => wave === `after:${node}`) && (getStatus('rejoin') ?? 'done') === 'done';
-  return isVerified ? [] : ['upgraded, but not verified; next: proxroll check'];
+  return isVerified ? [] : [{ code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: 'proxroll check' }];
 }
 
-async function describeInterruptedMachine(machinePlan: MachinePlan, context: RunContext): Promise<readonly string[]> {
+async function describeInterruptedMachine(machinePlan: MachinePlan, context: RunContext): Promise<readonly Cause[]> {
   const { node } = machinePlan;
   const state = context.state();
   const steps = listTurnSteps(node, state);
@@ -56,7 +67,9 @@ async function describeInterruptedMachine(machinePlan: MachinePlan, context: Run
   const unfinished = steps.filter((step) => getStepStatus(step, state) !== 'done');
   const changes = hasMachineChanged(node, state)
     ? [
-        ...unfinished.flatMap((step) => describeUnfinishedStep(step, state)),
+        ...unfinished
+          .flatMap((step) => describeUnfinishedStep(step, state))
+          .map((headline): Cause => ({ code: 'turn.interrupted', headline })),
         ...(await listRestartNotesAfterCancellation(machinePlan, context)),
       ]
     : [];

@@ -90,7 +90,8 @@ export function markGuestsToPatchBeforeNodes(
 export function creditRestartByNodes({ whyIfRestarted, ...skipped }: PlannedSkip, { nodePlans }: Pick<Plan, 'nodePlans'>): SkippedMachine {
   const { subject, onlyNeedsRestart } = skipped;
   const isRestarted = (): boolean => nodePlans.flatMap(listDisruptedGuests).some(({ title }) => title === subject);
-  if (whyIfRestarted !== undefined && isRestarted()) return { ...skipped, why: whyIfRestarted };
+  const { causes: _withRestart, ...rest } = skipped;
+  if (whyIfRestarted !== undefined && isRestarted()) return { ...rest, why: whyIfRestarted };
   return onlyNeedsRestart === true && isRestarted()
     ? { subject, why: 'nothing pending; patching its node gives it the restart that is due', upToDate: true, onlyNeedsRestart }
     : skipped;

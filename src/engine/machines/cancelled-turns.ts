@@ -22,6 +22,7 @@ import {
 } from './turn-outcome.ts';
 import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from './turn-progress.ts';
 import { isGuestRestartDeferredToNodeReboot } from './turn-steps.ts';
+import type { Cause } from '../../model/run/cause.ts';
 
 /**
  * Finishes all interrupted turns, and calls `revertChanges` in between. A storage server is verified before the guests that use it are
@@ -114,7 +115,7 @@ async function verifyAndCleanUp(machinePlan: MachinePlan, steps: readonly Machin
 }
 
 /** The machine is asked even if its restart step has not run, because its node's reboot may have restarted it. */
-export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan, context: RunContext): Promise<readonly string[]> {
+export async function listRestartNotesAfterCancellation(machinePlan: MachinePlan, context: RunContext): Promise<readonly Cause[]> {
   const steps = listTurnSteps(machinePlan.node, context.state());
   const stage = steps[0] && findStage(steps[0], context);
   const restart = steps.find(isRestartStep);

@@ -22,6 +22,7 @@ import { getMachinePatchSteps, wasMachineReplannedAfterUpgrade } from './turn-st
 import type { MachinePatchStage } from '../runtime.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
+import type { Cause } from '../../model/run/cause.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
@@ -73,7 +74,7 @@ export async function listPendingRestartNotes(
   machinePlan: MachinePlan,
   stage: MachinePatchStage,
   context: RunContext,
-): Promise<readonly string[]> {
+): Promise<readonly Cause[]> {
   return formatRestartNotes(await readNeed(machinePlan, stage, context), machinePlan, context);
 }
 
@@ -87,7 +88,7 @@ export async function reportOldCode(
   confirmed: RestartNeed | undefined,
   stage: MachinePatchStage,
   context: RunContext,
-): Promise<readonly string[]> {
+): Promise<readonly Cause[]> {
   const need = confirmed ?? (await readNeed(machinePlan, stage, context));
   const services = 'why' in need ? [] : (need.outdatedServices ?? []);
   const subject = machinePlan.node;
@@ -103,16 +104,26 @@ export async function reportOldCode(
   return formatRestartNotes(need, machinePlan, context);
 }
 
-function formatRestartNotes(need: RestartNeed | SkipReason, machinePlan: MachinePlan, context: RunContext): readonly string[] {
+function formatRestartNotes(need: RestartNeed | SkipReason, machinePlan: MachinePlan, context: RunContext): readonly Cause[] {
   if ('why' in need)
     return [
-      `cannot determine whether it needs a restart: ${need.why}; next: proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,
+      {
+        code: 'restart.due',
+        headline: `cannot determine whether it needs a restart: ${need.why}`,
+        advice: `proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,
+      },
     ];
   const { reasons, isDeferred } = need;
   if (reasons.length === 0) return [];
   const unannounced = isRestartUnannounced(machinePlan, context) ? ' but the plan did not announce it' : '';
   const obstacle = isDeferred ? ' but restart_for_fixes is set to none' : unannounced;
-  return [`a restart is due (${reasons.join('; ')})${obstacle}; next: ${formatRestartAdvice(machinePlan, context)}`];
+  return [
+    {
+      code: 'restart.due',
+      headline: `a restart is due (${reasons.join('; ')})${obstacle}`,
+      advice: formatRestartAdvice(machinePlan, context),
+    },
+  ];
 }
 
 /**
@@ -123,15 +134,15 @@ export async function listOmittedRestartNotes(
   restart: MachineStep,
   stage: MachinePatchStage,
   context: RunContext,
-): Promise<readonly string[]> {
+): Promise<readonly Cause[]> {
   const { node, why } = restart;
   if (stage.hasRestartedDuringTurn === undefined) return [];
   const hasRestarted = await runOrReturnSkipReason(node, context.runtime, () => stage.hasRestartedDuringTurn?.(restart, context));
   if (hasRestarted === true) return [];
   const advice = formatAdviceToRestartByHand(node, context);
   return typeof hasRestarted === 'object'
-    ? [`cannot determine whether it got its planned restart (${why}): ${hasRestarted.why}; next: ${advice}`]
-    : [`its planned restart was left out (${why}); next: ${advice}`];
+    ? [{ code: 'restart.due', headline: `cannot determine whether it got its planned restart (${why}): ${hasRestarted.why}`, advice }]
+    : [{ code: 'restart.due', headline: 'its planned restart was left out', evidence: why, advice }];
 }
 
 /** Returns true if only the admission gate keeps the machine from being restarted. */

@@ -17,6 +17,7 @@ import { minutesToMs } from '../steps/step-limits.ts';
 import { waitUntil, type PollResult } from '../steps/wait.ts';
 import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
+import type { Cause } from '../../model/run/cause.ts';
 
 const staleLockWaitMs = 5 * 60_000;
 
@@ -83,8 +84,14 @@ export function waitForAnyUnlock(
   return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 5000, maxPollMs: 60_000, notice, poll }, betweenMachines(context));
 }
 
-export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): string {
-  if (isInBackupJob) return `its backup lasted longer than the run could wait; next: ${moveScheduleAdvice}`;
+export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): Cause {
+  if (isInBackupJob)
+    return { code: 'guest.locked', headline: 'its backup lasted longer than the run could wait', advice: moveScheduleAdvice };
   const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
-  return `it stayed locked (${lock}); next: make sure that no task is using it, then on ${guest.node}: ${unlock}`;
+  return {
+    code: 'guest.locked',
+    headline: 'it stayed locked',
+    evidence: lock,
+    advice: `make sure that no task is using it, then on ${guest.node}: ${unlock}`,
+  };
 }

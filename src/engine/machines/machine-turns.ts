@@ -37,6 +37,8 @@ import { describeLastingLock, findLockedGuest, toPendingTurn, waitForAnyUnlock, 
 import { readBackupWaitLimitMs, waitForBackupJobs } from '../safety/backup-job-gate.ts';
 import { catchTransientError } from '../steps/transient-errors.ts';
 import { assertTurnMayBegin } from '../safety/turn-permission.ts';
+import { prefixCause, toNoteFields, type Cause } from '../../model/run/cause.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -99,7 +101,11 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
   }
   if (errors.length > 0) throw errors[0];
   const retry = `proxroll ${formatCommandWithScope('run', context.state())}`;
-  const why = `too many machines have failed: ${listCounted().join(', ')}; next: fix them, then: ${retry}`;
+  const why: Cause = {
+    code: 'turn.skipped',
+    headline: `too many machines have failed: ${listCounted().join(', ')}`,
+    advice: `fix them, then: ${retry}`,
+  };
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans)
       if (!isMachineFinishedOrSkipped(machinePlan.node, context))
@@ -183,9 +189,10 @@ async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, contex
   return (await context.readControlRequest()) !== 'pause-between';
 }
 
-async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<string | undefined> {
+async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<Cause | undefined> {
   const skipReason = await runOrReturnSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
-  return typeof skipReason === 'object' ? `${skipReason.why}; next: ${skipReason.remedy}` : skipReason;
+  if (skipReason === undefined || !('why' in skipReason)) return skipReason;
+  return { code: 'turn.skipped', headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
 }
 
 function pickNextMachine(
@@ -294,12 +301,12 @@ function listCountedFailures(
 
 async function skipMachine(
   { stage, node }: MachinePlan,
-  why: string,
+  why: Cause,
   outcome: { readonly failed: true } | { readonly isSkippedForFault: true; readonly isCutShort: true },
   context: RunContext,
 ): Promise<void> {
-  const left = [`not started, because ${why}`];
-  await context.record({ type: 'node.done', node, stage, packages: 0, rebooted: false, ...outcome, left });
+  const notes = toNoteFields([prefixCause('not started, because ', why)]);
+  await context.record({ type: 'node.done', node, stage, packages: 0, rebooted: false, ...outcome, ...notes });
 }
 
 export function hasAnyNodeTurnBegun(context: RunContext): boolean {

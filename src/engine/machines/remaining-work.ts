@@ -1,19 +1,20 @@
 import type { MachineStep } from '../../model/plan/step.ts';
 import { buildMachineStepId, getSiblingStepId } from '../steps/step-ids.ts';
 import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
+import type { Cause } from '../../model/run/cause.ts';
 
 /** Describes the work that the machine's steps left undone without failing, such as an `update` command that declined to update. */
-export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly string[] {
+export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly Cause[] {
   return warnings
     .filter(({ subject, isRemainingWork }) => subject === machine && isRemainingWork === true)
-    .map(({ headline, advice }) => `${headline}; next: ${advice}`);
+    .map(({ headline, advice }) => ({ code: 'work.remaining', headline, advice }));
 }
 
 /** Describes the rejected versions that the machine got during its upgrade. Its turn has failed if there are any. */
-export function listRejectedInstallNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly string[] {
+export function listRejectedInstallNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly Cause[] {
   return warnings
     .filter(({ subject, isRejectedInstall }) => subject === machine && isRejectedInstall === true)
-    .map(({ headline, advice }) => `${headline}; next: ${advice}`);
+    .map(({ headline, advice }) => ({ code: 'version.rejected', headline, advice }));
 }
 
 /** Returns the warning with which a verification has called the machine neither healthy nor broken. */

@@ -11,6 +11,7 @@ import { handleMachineFailure, hasMachineUndoStarted, isMachineFinishedOrSkipped
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isGuestGoneAfterPause } from './deleted-guests.ts';
+import { toNoteFields, type Cause } from '../../model/run/cause.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
@@ -33,15 +34,15 @@ export async function skipDeletedGuests(turns: readonly MachinePlan[], context: 
       !isMachineFinishedOrSkipped(step.node, context) &&
       !hasMachineUndoStarted(step.node, context)
     )
-      await endSkippedTurn(step, 'the guest has been deleted', context);
+      await endSkippedTurn(step, { code: 'turn.skipped', headline: 'the guest has been deleted' }, context);
 }
 
-function describeSkip({ draft }: GuestSkippedError, context: RunContext): string {
+function describeSkip({ code, draft }: GuestSkippedError, context: RunContext): Cause {
   const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
-  return `${headline} (${evidence}); next: ${advice}`;
+  return { code, headline, evidence, advice };
 }
 
-async function endSkippedTurn(step: MachineStep, why: string, context: RunContext): Promise<void> {
+async function endSkippedTurn(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
   const { node } = step;
   // A server has been taken out of service for a backup that freezes it.
   await revertChangesOfMachine(node, context);
@@ -54,6 +55,6 @@ async function endSkippedTurn(step: MachineStep, why: string, context: RunContex
     rebooted: false,
     isCutShort: true,
     isSkippedForFault: true,
-    left: [why],
+    ...toNoteFields([cause]),
   });
 }

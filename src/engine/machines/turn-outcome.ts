@@ -26,8 +26,17 @@ import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../jo
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import {
+  formatCause,
+  formatCauseWithoutAdvice,
+  prefixCause,
+  toNoteFields,
+  toRemark,
+  type Cause,
+  type CauseCode,
+} from '../../model/run/cause.ts';
 
-export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly string[], context: RunContext): Promise<void> {
+export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
   const { node, stage } = machinePlan;
   // A rejection may have changed the packages since the turn began.
   const { set } = context.state().plan?.machines?.find((other) => other.node === node) ?? machinePlan;
@@ -41,7 +50,7 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
   const doubt = findDoubt(node, context.state());
   const unverified = failedUpdate ?? (doubt && listTurnSteps(node, context.state()).find((step) => isStepOfKind(step, 'prove')));
   const left = [
-    ...(doubt === undefined ? [] : [`${doubt.headline}; next: ${doubt.advice}`]),
+    ...(doubt === undefined ? [] : [describeDoubt(doubt)]),
     ...remainingWork,
     ...(unverified === undefined ? [] : await listFailureNotes(unverified, context)),
     ...restartNotes,
@@ -56,17 +65,17 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
     packages: set === undefined ? 0 : withAddedPackages(set, node, context.state()).changes.length,
     rebooted,
     ...(ranUpdateCommand ? { ranUpdateCommand } : {}),
-    left: [...hookFailures, ...rejected, ...left],
+    ...toNoteFields([...hookFailures, ...rejected, ...left]),
     ...(hookFailures.length === 0 && !hasFailed ? {} : { failed: true }),
   });
 }
 
 /** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
-async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly string[]> {
+async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly Cause[]> {
   const failures = await endTurnDisruptions(machine, outcome, context);
   const advice =
     'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll changes';
-  return failures.map(({ reason }) => formatCauseAndAdvice({ ...reason, advice }));
+  return failures.map(({ code, reason }) => toCause(code, { ...reason, advice }));
 }
 
 /**
@@ -104,16 +113,18 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   const rollsBack = undo !== undefined && 'steps' in undo && undo.steps.some((undoStep) => isStepOfKind(undoStep, 'roll-back'));
   if (!rollsBack) await recordPartialResult(step, context);
   if (undo === undefined || 'why' in undo) {
-    const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
+    const undoFailure = undo === undefined ? [] : [toRemark(`its changes could not be undone: ${undo.why}`)];
     const conclusion =
       hostFault === undefined
         ? await concludeFailure(step, error.code, context)
         : { notes: [], isUpdateBlamed: false, faultyPool: hostFault.faultyPool };
-    const notes = [formatCauseAndAdvice(failure.reason), ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
+    const notes = [toCause(error.code, reason), ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
     return endFailedTurn(step, { ...conclusion, notes }, context, error.code !== 'host.silent');
   }
   const { steps, undone } = undo;
-  await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
+  const why: Cause = { code: error.code, headline: reason.headline, evidence: reason.evidence };
+  const failed = { why: formatCause(why), undone: formatCause(undone), causes: [why, undone] } as const;
+  await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed });
   await executeUndoSteps(step.node, context);
 }
 
@@ -140,7 +151,12 @@ async function postponeLockedRestart(restart: MachineStep, reason: PauseReason, 
   const { node } = restart;
   const steps = getMachinePatchSteps(node, context.state()).rest.filter((step) => !isRestartStep(step));
   if (findStage(restart, context)?.hasLockWaitTimedOut?.(restart, context) !== true || steps.some(isUpgradeStep)) return false;
-  await context.record({ type: 'warned', subject: node, headline: formatCause(reason), advice: 'restart it once the lock has ended' });
+  await context.record({
+    type: 'warned',
+    subject: node,
+    headline: formatCauseWithoutAdvice(reason),
+    advice: 'restart it once the lock has ended',
+  });
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps });
   return true;
 }
@@ -170,7 +186,8 @@ export function hasMachineUndoStarted(machine: string, context: RunContext): boo
  * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
  */
 export async function executeUndoSteps(machine: string, context: RunContext): Promise<void> {
-  const { steps = [], failed: notes } = findUndoWave(machine, context) ?? {};
+  const { steps = [], failed } = findUndoWave(machine, context) ?? {};
+  const [why, undone] = failed?.causes ?? [toRemark(failed?.why ?? ''), toRemark(failed?.undone ?? '')];
   for (const step of steps.filter(isMachineStep)) {
     try {
       // A pause would leave the machine broken, and could use up the time in which a rollback is allowed.
@@ -179,8 +196,8 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
       const failure = toMachineFailure(machine, error, context);
       const reason = toFailureReason(failure, context);
       const conclusion = await concludeFailure(step, failure.code, context);
-      const undoFailure = describeFailedUndoStep(step, reason, notes?.undone ?? '', context);
-      const all = [notes?.why ?? '', ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
+      const undoFailure = describeFailedUndoStep(step, toCause(failure.code, reason), undone, context);
+      const all = [why, ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
       return endFailedTurn(step, { ...conclusion, notes: all }, context);
     }
   }
@@ -188,9 +205,8 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
   if (last === undefined) return;
   const conclusion = await concludeFailure(last, undefined, context);
   const doubt = findDoubt(machine, context.state());
-  const undone =
-    doubt === undefined ? notes?.undone : `the guest was rolled back to its snapshot, but ${doubt.headline}; next: ${doubt.advice}`;
-  await endFailedTurn(last, { ...conclusion, notes: [notes?.why ?? '', undone ?? '', ...conclusion.notes] }, context);
+  const result = doubt === undefined ? undone : prefixCause('the guest was rolled back to its snapshot, but ', describeDoubt(doubt));
+  await endFailedTurn(last, { ...conclusion, notes: [why, result, ...conclusion.notes] }, context);
 }
 
 async function concludeFailure(step: MachineStep, code: PauseError['code'] | undefined, context: RunContext): Promise<FailureConclusion> {
@@ -199,7 +215,7 @@ async function concludeFailure(step: MachineStep, code: PauseError['code'] | und
     context.runtime,
     () => findStage(step, context)?.concludeFailure?.(step, code, context) ?? { notes: [] },
   );
-  return 'why' in conclusion ? { notes: [conclusion.why] } : conclusion;
+  return 'why' in conclusion ? { notes: [toRemark(conclusion.why)] } : conclusion;
 }
 
 /**
@@ -207,12 +223,12 @@ async function concludeFailure(step: MachineStep, code: PauseError['code'] | und
  *
  * @param undone - The note for a complete undo.
  */
-function describeFailedUndoStep(step: MachineStep, reason: PauseReason, undone: string, context: RunContext): readonly string[] {
-  if (isStepOfKind(step, 'drop-snapshot', 'tidy')) return [undone, formatCauseAndAdvice(reason)];
-  if (!isRolledBackToSnapshot(step, context.state())) return [`its changes could not be undone: ${formatCauseAndAdvice(reason)}`];
+function describeFailedUndoStep(step: MachineStep, cause: Cause, undone: Cause, context: RunContext): readonly Cause[] {
+  if (isStepOfKind(step, 'drop-snapshot', 'tidy')) return [undone, cause];
+  if (!isRolledBackToSnapshot(step, context.state())) return [prefixCause('its changes could not be undone: ', cause)];
   // The headline of a failed verification blames the update, which is gone by now.
-  const headline = isStepOfKind(step, 'prove') ? 'still does not work' : reason.headline;
-  return [`the guest was rolled back to its snapshot, but ${formatCauseAndAdvice({ ...reason, headline })}`];
+  const headline = isStepOfKind(step, 'prove') ? 'still does not work' : cause.headline;
+  return [prefixCause('the guest was rolled back to its snapshot, but ', { ...cause, headline })];
 }
 
 function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {
@@ -244,7 +260,11 @@ async function endFailedTurn(
   // A half-upgraded machine must be repaired before anybody restarts it.
   const isFullyUpgraded = extent === 'all' || (extent === 'none' && isStepOfKind(step, 'update-app'));
   const restartNotes = isReachable && isFullyUpgraded && !rebooted ? await listRestartNotesAfterFailure(step, context) : [];
-  const left = [...notes.filter((text) => text !== ''), ...restartNotes, ...(await endMachineDisruptions(node, 'failed', context))];
+  const left = [
+    ...notes.filter((note) => formatCause(note) !== ''),
+    ...restartNotes,
+    ...(await endMachineDisruptions(node, 'failed', context)),
+  ];
   await context.record({
     type: 'node.done',
     node,
@@ -254,32 +274,32 @@ async function endFailedTurn(
     failed: true,
     isCutShort: true,
     ...blame,
-    left,
+    ...toNoteFields(left),
   });
 }
 
-async function listRestartNotesAfterFailure(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+async function listRestartNotesAfterFailure(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const machinePlan = context.state().plan?.machines?.find(({ node }) => node === step.node);
   const stage = findStage(step, context);
   return machinePlan === undefined || stage === undefined ? [] : listPendingRestartNotes(machinePlan, stage, context);
 }
 
-function formatCause({ headline, evidence }: PauseReason): string {
-  return `${headline} (${evidence})`;
+function toCause(code: CauseCode, { headline, evidence, advice }: PauseReason): Cause {
+  return { code, headline, evidence, advice };
 }
 
-function formatCauseAndAdvice(reason: PauseReason): string {
-  return `${formatCause(reason)}; next: ${reason.advice}`;
+function describeDoubt({ headline, advice }: Pick<PauseReason, 'headline' | 'advice'>): Cause {
+  return { code: 'turn.doubtful', headline, advice };
 }
 
 /** Describes what the stage leaves in place for a machine whose turn was not completed, such as its snapshot. */
-export async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+export async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const notes = await runOrReturnSkipReason(
     step.node,
     context.runtime,
     () => findStage(step, context)?.afterFailure?.(step, context) ?? [],
   );
-  return 'why' in notes ? [notes.why] : notes;
+  return 'why' in notes ? [toRemark(notes.why)] : notes;
 }
 
 export function findStage(step: MachineStep, context: RunContext): MachinePatchStage | undefined {

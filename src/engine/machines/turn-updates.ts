@@ -36,9 +36,9 @@ export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readon
 export function findFailedPackage(turn: MachinePlan, { failedWith, waves }: RunState): string | undefined {
   const [step] = turn.steps;
   if (step === undefined || !failedWith.has(getSiblingStepId(step, 'upgrade'))) return undefined;
-  const cause = waves.find(({ wave }) => wave === `undo:${turn.node}`)?.failed?.why ?? '';
+  const output = waves.find(({ wave }) => wave === `undo:${turn.node}`)?.failed?.causes?.[0].evidence ?? '';
   const names = listTurnUpdates(turn).map(({ name }) => stripArchitecture(name));
-  // A guest is often named after one of its packages.
-  const words = cause.replaceAll(turn.node, '').split(/[\s:,()]+/);
+  // An error may name the guest, which is often named after one of its packages.
+  const words = output.replaceAll(turn.node, '').split(/[\s:,()]+/);
   return words.find((word) => names.includes(word));
 }

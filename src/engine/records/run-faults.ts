@@ -7,18 +7,20 @@ import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { addUnfinishedWork, addUnverifiedTurn, type UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
-import type { UnpatchedMachine } from '../../model/run/schedule-status.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
-import { hasDownloadFailed, hasRefreshFailed, listUnpatchedMachines } from '../journal/unpatched-machines.ts';
+import { hasDownloadFailed, hasRefreshFailed, type UnpatchedCauses, listUnpatchedCauses } from '../journal/unpatched-machines.ts';
 import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
 import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
 import { findMachinePlan } from '../machines/turn-updates.ts';
 import { findScheduleOfRun } from '../schedules/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
-import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { listRemainingCauses } from '../../model/run/event.ts';
 import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts';
+import { formatCause, listCauses, type Cause } from '../../model/run/cause.ts';
+import { listSkipCauses } from '../../model/plan/skip-causes.ts';
+import { listProblemCauses } from '../../model/run/health.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
@@ -34,7 +36,7 @@ export function updateFaults(record: MachineRecord, state: RunState): MachineRec
   const { unconfirmedSchedule, ...confirmed } = record;
   if (skip === undefined) return { ...(unconfirmedSchedule === findSchedule(state) ? confirmed : record), unfinished };
   const work = listRemainingWorkNotes(record.title, state).length > 0 ? 'command' : 'packages';
-  const { fault } = describeTurn([skip.why], skip.remedy, record, state);
+  const { fault } = describeTurn(skip.causes, skip.remedy, record, state);
   const { checks, headline } = findNodeLimit(state, record.title) ?? {};
   const obstacle = checks === undefined ? {} : { obstacle: { checks, headline } };
   return { ...record, unfinished: addUnfinishedWork(unfinished, { ...fault, ...obstacle, copies: [], work, result: 'skipped' }) };
@@ -46,7 +48,7 @@ export function updateDoubt(record: MachineRecord, state: RunState): MachineReco
   if (doubt === undefined || lastTurn?.result === 'damaged') return record;
   const turn = state.nodesDone.find(({ node }) => node === title);
   const { fault, advised } = describeTurn(
-    turn === undefined || hasTurnFailed(turn) ? [doubt.headline] : turn.left,
+    turn === undefined || hasTurnFailed(turn) ? [{ code: 'turn.doubtful', headline: doubt.headline }] : listCauses(turn),
     doubt.advice,
     record,
     state,
@@ -54,7 +56,7 @@ export function updateDoubt(record: MachineRecord, state: RunState): MachineReco
   return { ...advised, unverified: addUnverifiedTurn(record.unverified, { ...fault, title, verdict: 'doubtful' }) };
 }
 
-function findFault(title: string, state: RunState): UnpatchedMachine | undefined {
+function findFault(title: string, state: RunState): UnpatchedCauses | undefined {
   if (state.manualNode !== undefined || state.rollback !== undefined) return undefined;
   const skippedMachines = state.plan?.skippedMachines.filter(({ subject }) => subject === title) ?? [];
   const own = {
@@ -63,28 +65,31 @@ function findFault(title: string, state: RunState): UnpatchedMachine | undefined
     // The turn of a node may have given a guest the restart that it needed.
     nodesDone: state.nodesDone.filter(({ node, stage }) => node === title || stage === undefined),
   };
-  return listUnpatchedMachines(own).find(({ subject, preventsSuccess }) => subject === title && preventsSuccess);
+  return listUnpatchedCauses(own).find(({ subject, preventsSuccess }) => subject === title && preventsSuccess);
 }
 
 /** An update that has broken other machines keeps this one's problem open. A security fix also opens one. */
-function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<UnpatchedMachine, 'why' | 'remedy'> | undefined {
+function findWaitForOtherMachines(record: MachineRecord, state: RunState): Pick<UnpatchedCauses, 'causes' | 'remedy'> | undefined {
   const set = findMachinePlan(record.title, state)?.set;
   const reason =
     set === undefined ? state.plan?.skippedMachines.find(({ subject }) => subject === record.title) : getNoUpgradeSkipReason(set);
   const withheld = reason?.failedElsewhere;
   const wasSkipped = record.unfinished?.some(({ result }) => result === 'skipped') === true;
   if (withheld === undefined || (!wasSkipped && !withheld.some(isSecurityUpdate))) return undefined;
-  return { why: listLeftOutUpdates({ withheld }).join('; '), remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined) };
+  return {
+    causes: listLeftOutUpdates({ withheld }).flatMap((why) => listSkipCauses({ why })),
+    remedy: withholdingTexts['failed-elsewhere'].describeRemedy(undefined),
+  };
 }
 
 /** A node that waits for its reboot is not patched by installing another fix. */
 function findRebootStillLeft(
   { title, unfinished = [] }: MachineRecord,
   state: RunState,
-): Pick<UnpatchedMachine, 'why' | 'remedy'> | undefined {
+): Pick<UnpatchedCauses, 'causes' | 'remedy'> | undefined {
   const turn = state.nodesDone.find(({ node, stage, rebooted }) => node === title && stage === undefined && !rebooted);
-  const [why] = turn === undefined || state.manualNode !== undefined ? [] : listRemainingMachineWork(turn);
-  return why !== undefined && unfinished.some(({ result }) => result === 'skipped') ? { why } : undefined;
+  const [cause] = turn === undefined || state.manualNode !== undefined ? [] : listRemainingCauses(turn);
+  return cause !== undefined && unfinished.some(({ result }) => result === 'skipped') ? { causes: [cause] } : undefined;
 }
 
 /** Returns whether the run has done the work, or shows that it is no longer wanted. */
@@ -155,17 +160,18 @@ function isRefusedRestart(known: StepState): boolean {
   return isStepOfKind(known.step, 'restart') && known.status === 'in-flight' && known.wentDown !== true;
 }
 
-function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy = [] }: RunState): readonly string[] {
+function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy = [] }: RunState): readonly Cause[] {
   const notes = [
-    ...unhealthy.flatMap(({ subject, problem }) => (subject === title ? problem : [])),
-    ...([...nodesDone, ...unfinished].find(({ node }) => node === title)?.left ?? []),
+    ...unhealthy.flatMap((problem) => (problem.subject === title ? listProblemCauses(problem) : [])),
+    ...listCauses([...nodesDone, ...unfinished].find(({ node }) => node === title) ?? { left: [] }),
   ];
-  return notes.length === 0 ? ['the run ended before it was verified'] : [...new Set(notes)];
+  if (notes.length === 0) return [{ code: 'turn.interrupted', headline: 'the run ended before it was verified' }];
+  return [...new Map(notes.map((note) => [formatCause(note), note])).values()];
 }
 
 /** In `advised`, the record's copies have the notes that are about them. */
 function describeTurn(
-  notes: readonly string[],
+  notes: readonly Cause[],
   remedy: string | undefined,
   record: MachineRecord,
   state: RunState,

@@ -1,10 +1,8 @@
-/** A journal stores a turn's cause and advice as lines of text. They are divided here, once, and only for display. */
+/** Turns the causes of a turn into the fault that its machine's record stores. */
 import type { CopyCheck, GuestCopy } from '../../model/records/guest-copy.ts';
 import type { Fault } from '../../model/records/turn-facts.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
-
-/** These notes follow the one that names a backup. */
-const restoreDetail = /^(that backup|that copy|to keep the copy) /;
+import { parseAdviceSteps, type AdviceStep } from '../../model/text/advice-steps.ts';
+import { formatCauseWithoutAdvice, type Cause } from '../../model/run/cause.ts';
 
 /**
  * A note about a copy is stored with that copy, so that it ends with it. The first note is always the cause.
@@ -12,28 +10,41 @@ const restoreDetail = /^(that backup|that copy|to keep the copy) /;
  * @param checked - The copies that the run has looked up, some of which are gone.
  */
 export function divideNotes(
-  notes: readonly string[],
+  notes: readonly Cause[],
   fallbackAdvice: string,
   copies: readonly GuestCopy[] = [],
   checked: readonly CopyCheck[] = [],
-): Pick<Fault, 'cause' | 'advice'> & { readonly copies: readonly GuestCopy[] } {
-  const subjects: (CopyCheck | undefined)[] = [undefined];
-  for (const note of notes.slice(1))
-    subjects.push(
-      restoreDetail.test(note) ? subjects.at(-1) : [...copies, ...checked].find(({ name }) => name !== undefined && note.includes(name)),
-    );
-  const select = (copy?: GuestCopy): readonly string[] => notes.filter((_, index) => subjects[index] === copy);
-  const [cause = '', ...advice] = select().join('; ').split('; next: ');
+): Pick<Fault, 'code' | 'cause' | 'advice'> & { readonly copies: readonly GuestCopy[] } {
+  const known = [...copies, ...checked].flatMap(({ name }) => name ?? []);
+  const ofCopies = notes.slice(1).filter(({ copy }) => copy !== undefined && known.includes(copy));
+  const own = notes.filter((note) => !ofCopies.includes(note));
+  const advised = own.find(({ advice }) => advice !== undefined);
+  const causeCount = advised === undefined ? own.length : own.indexOf(advised) + 1;
   return {
-    cause,
-    advice: (advice.length === 0 ? [fallbackAdvice] : advice).flatMap(parseAdviceSteps),
-    copies: copies.map((copy) =>
-      subjects.includes(copy) ? { advice: select(copy).map(omitSnapshotAge).flatMap(parseAdviceSteps), ...copy } : copy,
-    ),
+    code: own[0]?.code,
+    cause: joinClauses(own.slice(0, causeCount).map(formatCauseWithoutAdvice)),
+    advice: own.slice(causeCount).reduce(appendNote, parseAdviceSteps(advised?.advice ?? fallbackAdvice)),
+    copies: copies.map((copy) => {
+      // The evidence is the age that a snapshot had when its guest failed, which a problem outlasts.
+      const lasting = ofCopies.filter((note) => note.copy === copy.name).map(({ evidence: _age, ...note }) => note);
+      return lasting.length === 0 ? copy : { advice: lasting.flatMap((note) => appendNote([], note)), ...copy };
+    }),
   };
 }
 
-/** A problem outlasts the age that a snapshot had when its guest failed. */
-export function omitSnapshotAge(note: string): string {
-  return note.replace(/^(snapshot \S+ was kept) \([^)]* old\b[^)]*\)/, '$1');
+/** Only the note's advice can add a command. The rest of it continues the last step, unless that ends with a command. */
+function appendNote(steps: readonly AdviceStep[], note: Cause): readonly AdviceStep[] {
+  const stated = continueSteps(steps, [{ text: formatCauseWithoutAdvice(note) }]);
+  const advice = parseAdviceSteps(note.advice ?? '');
+  return note.copy === undefined ? [...stated, ...advice] : continueSteps(stated, advice);
+}
+
+function continueSteps(steps: readonly AdviceStep[], added: readonly AdviceStep[]): readonly AdviceStep[] {
+  const [last, first] = [steps.at(-1), added[0]];
+  if (last === undefined || first === undefined || last.command !== undefined) return [...steps, ...added];
+  return [...steps.slice(0, -1), { ...first, text: joinClauses([last.text, first.text]) }, ...added.slice(1)];
+}
+
+function joinClauses(clauses: readonly string[]): string {
+  return clauses.filter((clause) => clause !== '').join('; ');
 }

@@ -1,6 +1,7 @@
 /** A journal keeps the advice to accept a doubtful machine. The views of the present drop it once a person or a refresh has ended the doubt. */
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { toNoteFields, listCauses, type Cause } from '../../model/run/cause.ts';
 
 export function markEndedDoubts(state: RunState, problems: readonly MachineProblem[]): RunState {
   const isOpen = (subject: string): boolean =>
@@ -10,10 +11,13 @@ export function markEndedDoubts(state: RunState, problems: readonly MachineProbl
   return {
     ...state,
     warnings: state.warnings.filter((warning) => !ended.includes(warning)),
-    nodesDone: state.nodesDone.map((turn) => {
-      const doubt = ended.find(({ subject }) => subject === turn.node);
-      if (doubt === undefined) return turn;
-      return { ...turn, left: turn.left.map((note) => note.replace(`; next: ${doubt.advice}`, ' (no longer open)')) };
-    }),
+    nodesDone: state.nodesDone.map((turn) =>
+      ended.some(({ subject }) => subject === turn.node) ? { ...turn, ...toNoteFields(listCauses(turn).map(endDoubt)) } : turn,
+    ),
   };
+}
+
+function endDoubt(cause: Cause): Cause {
+  const { code, headline } = cause;
+  return code === 'turn.doubtful' ? { code, headline: `${headline} (no longer open)` } : cause;
 }

@@ -220,10 +220,13 @@ export const certificatesStage: MachinePatchStage = {
     const next = reason.advice;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
-      return { steps: [deleteKeys], undone: `the certificate that clients receive was not changed; next: ${next}` };
+      return {
+        steps: [deleteKeys],
+        undone: { code: 'turn.undone', headline: 'the certificate that clients receive was not changed', advice: next },
+      };
     return {
       steps: [buildStep(certificate, 'back', 'the new certificate does not work'), deleteKeys],
-      undone: `the previous certificate was restored; next: ${next}`,
+      undone: { code: 'turn.undone', headline: 'the previous certificate was restored', advice: next },
     };
   },
 };

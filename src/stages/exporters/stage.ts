@@ -240,7 +240,13 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
-    return hasFailed ? `${on ?? ''} failed earlier in this run; next: fix that machine, then: proxroll run --stage ${name}` : undefined;
+    return hasFailed
+      ? {
+          code: 'turn.skipped',
+          headline: `${on ?? ''} failed earlier in this run`,
+          advice: `fix that machine, then: proxroll run --stage ${name}`,
+        }
+      : undefined;
   },
   undo: (step, failure, context) => planExporterUndo(step, failure, context, steps),
 };

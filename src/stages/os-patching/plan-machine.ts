@@ -30,6 +30,7 @@ import { findMachineRecord, type MachineRecord } from '../../model/records/machi
 import { hasFailedBefore } from '../../gates/failure-limit.ts';
 import { listTurnUpdates } from '../../engine/machines/turn-updates.ts';
 import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
+import { toSkipFields } from '../../model/plan/skip-causes.ts';
 
 /**
  * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
@@ -333,10 +334,13 @@ export function describeSkippedRestart(
 ): SkipReason | undefined {
   if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: 'proxroll updates --refresh' };
   if (restart.value.length === 0) return undefined;
-  // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = formatManualRestartAdvice(machine.title, machine.guest);
   return {
-    why: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? 'restart_for_fixes is set to none'}; next: ${remedy}`,
+    ...toSkipFields({
+      code: 'restart.due',
+      headline: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? 'restart_for_fixes is set to none'}`,
+      advice: remedy,
+    }),
     remedy,
     onlyNeedsRestart: true,
     ...omitUndefined({ awaitsNextRestart }),

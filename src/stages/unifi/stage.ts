@@ -21,6 +21,7 @@ import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError } from './steps/d
 import { restartUnifiDeviceHandler } from './steps/restart.ts';
 import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint } from './device-ssh.ts';
 import { selectTargets } from '../os-patching/select-targets.ts';
+import type { Cause } from '../../model/run/cause.ts';
 
 const name = 'unifi';
 const steps = { backup: backUpUnifiControllerHandler, calm: waitForIdleNetworkHandler, restart: restartUnifiDeviceHandler };
@@ -236,12 +237,16 @@ export const unifiStage: MachinePatchStage = {
 };
 
 /** Returns a reason to skip the device if another device of the same model has failed earlier in this run. */
-function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): string | undefined {
+function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): Cause | undefined {
   const { nodesDone, plan } = context.state();
   const getModel = (machine: string): string | undefined =>
     plan?.machines?.find((planned) => planned.node === machine)?.steps[0]?.device?.model;
   const failed = nodesDone.find((done) => done.node !== node && done.failed === true && getModel(done.node) === first?.device?.model);
   return failed === undefined
     ? undefined
-    : `${failed.node}, a device of the same model, failed earlier in this run; next: check that device, then: proxroll run --stage ${name}`;
+    : {
+        code: 'turn.skipped',
+        headline: `${failed.node}, a device of the same model, failed earlier in this run`,
+        advice: `check that device, then: proxroll run --stage ${name}`,
+      };
 }

@@ -7,6 +7,7 @@ import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest } from '../../builders/cluster.ts';
 import { buildMachineStep, buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { BackupSite, backupTask } from '../safety/backup-site.ts';
+import { formatCause } from '../../../src/model/run/cause.ts';
 
 const turn = buildTestMachinePlan({
   node: 'web',
@@ -123,6 +124,6 @@ test('returns the first guest that becomes free', async () => {
 });
 
 test('advises an unlock only outside a backup job', () => {
-  assert.match(describeLastingLock(locked), /on pve1: qm unlock 101$/);
-  assert.doesNotMatch(describeLastingLock({ ...locked, isInBackupJob: true }), /unlock/);
+  assert.match(formatCause(describeLastingLock(locked)), /on pve1: qm unlock 101$/);
+  assert.doesNotMatch(formatCause(describeLastingLock({ ...locked, isInBackupJob: true })), /unlock/);
 });

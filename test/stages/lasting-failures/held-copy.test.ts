@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../../sim/packages/apt.ts';
-import { omitSnapshotAge } from '../../../src/engine/records/turn-notes.ts';
+import { divideNotes } from '../../../src/engine/records/turn-notes.ts';
 import { app, FailingSite, fix } from './site.ts';
+import { toRemark, type Cause } from '../../../src/model/run/cause.ts';
 
 /** Returns the days of March from which the text names a snapshot or backup. */
 function listDays(text: string): readonly number[] {
@@ -47,10 +48,15 @@ test('says since when a rollback discards data, and gives no age that goes out o
   const site = await FailingSite.create([{ pending: [app] }], 'snapshot: keep', ['app=4']);
   await site.passNights(2);
   assert.match(await site.print('status'), /was kept; to roll back and discard everything written since 2026-03-02 03:00 UTC/);
-  assert.equal(
-    omitSnapshotAge('snapshot proxroll-1 was kept (1 min 39 s old); to roll back'),
-    'snapshot proxroll-1 was kept; to roll back',
-  );
+  const kept: Cause = {
+    code: 'copy.kept',
+    copy: 'proxroll-1',
+    headline: 'snapshot proxroll-1 was kept',
+    evidence: '1 min 39 s old',
+    advice: 'to roll back',
+  };
+  const { copies } = divideNotes([toRemark('it failed'), kept], '', [{ run: '1', atMs: 0, name: 'proxroll-1', state: 'kept' }]);
+  assert.deepEqual(copies[0]?.advice, [{ text: 'snapshot proxroll-1 was kept; to roll back' }]);
 });
 
 test('offers a backup only while its storage lists it', async () => {

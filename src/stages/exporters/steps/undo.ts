@@ -43,8 +43,8 @@ export function planExporterUndo(
       },
     ],
     undone: isNew
-      ? `the exporter was disabled but is still installed; next: ${reason.advice}`
-      : `the previous settings were restored; next: ${reason.advice}`,
+      ? { code: 'turn.undone', headline: 'the exporter was disabled but is still installed', advice: reason.advice }
+      : { code: 'turn.undone', headline: 'the previous settings were restored', advice: reason.advice },
   };
 }
 

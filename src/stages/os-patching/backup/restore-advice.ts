@@ -15,8 +15,9 @@ import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { listHeldCopies } from '../../../model/records/held-copies.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
+import type { Cause } from '../../../model/run/cause.ts';
 
-export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const result = judgeTurn(step.node, context.state());
   if (result === undefined || result === 'skipped' || result === 'failed-unchanged') return [];
   return describeRestores(step, context, findCopyOfTurn(step.node, context.state()));
@@ -30,7 +31,7 @@ async function describeRestores(
   { node: title, guest: ref }: MachineStep,
   context: RunContext,
   current?: GuestCopy,
-): Promise<readonly string[]> {
+): Promise<readonly Cause[]> {
   if (ref === undefined) return [];
   const { guests, nodes } = context.getClusterState();
   const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === ref.vmid);
@@ -41,10 +42,14 @@ async function describeRestores(
     -1,
   );
   const held = beforeFailure ?? record.copies?.find(({ name }) => name === record.copyBeforeRestart);
-  const notes: string[] = [];
+  const notes: Cause[] = [];
   const snapshots = guest?.config.known === true ? (guest.config.value.snapshots ?? []) : [];
-  if (beforeFailure !== undefined && snapshots.some((name) => name === beforeFailure.name))
-    notes.push(`${describeCopy(beforeFailure)} from before its first failure stays too`);
+  if (beforeFailure?.name !== undefined && snapshots.some((name) => name === beforeFailure.name))
+    notes.push({
+      code: 'copy.kept',
+      copy: beforeFailure.name,
+      headline: `${describeCopy(beforeFailure)} from before its first failure stays too`,
+    });
   for (const { run, name: volume, backup } of (current?.name === held?.name ? [held] : [current, held]).flatMap((copy) => copy ?? [])) {
     if (backup === undefined || volume === undefined || nodes.every(({ name }) => name !== backup.node)) continue;
     const { storage, node, leftOut } = backup;
@@ -57,15 +62,31 @@ async function describeRestores(
         : `qmrestore ${volume} NEW_VMID`;
     const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
     const found = valueOrDefault(listed, []).find((other) => other.volume === volume);
-    if (!listed.known) notes.push(`${subject} is ${volume}, but storage ${storage} on ${node} cannot be read: ${listed.why}`);
-    else if (found === undefined) notes.push(`${subject} is no longer on storage ${storage}, and a newer one may hold the damage`);
-    else if (found.isCorrupt === true) notes.push(`${subject} is ${volume}, but it has failed the backup server's verification`);
+    const kept = { code: 'copy.kept', copy: volume } as const;
+    if (!listed.known)
+      notes.push({
+        code: 'copy.unusable',
+        copy: volume,
+        headline: `${subject} is ${volume}, but storage ${storage} on ${node} cannot be read: ${listed.why}`,
+      });
+    else if (found === undefined)
+      notes.push({ code: 'copy.unusable', headline: `${subject} is no longer on storage ${storage}, and a newer one may hold the damage` });
+    else if (found.isCorrupt === true)
+      notes.push({
+        code: 'copy.unusable',
+        copy: volume,
+        headline: `${subject} is ${volume}, but it has failed the backup server's verification`,
+      });
     else
       notes.push(
-        `${subject} was kept; to restore it as a new guest, run on ${node}: ${restore}`,
-        `that backup holds nothing that was written after ${formatUtcMinute(found.atMs)}`,
-        `that copy has the same network address, so never run both at once${lacks}`,
-        `to keep the copy from starting with its node: ${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`,
+        { ...kept, headline: `${subject} was kept`, advice: `to restore it as a new guest, run on ${node}: ${restore}` },
+        { ...kept, headline: `that backup holds nothing that was written after ${formatUtcMinute(found.atMs)}` },
+        { ...kept, headline: `that copy has the same network address, so never run both at once${lacks}` },
+        {
+          ...kept,
+          headline: '',
+          advice: `to keep the copy from starting with its node: ${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`,
+        },
       );
   }
   return notes;

@@ -31,7 +31,7 @@ export async function readManualRollbackFacts(step: MachineStep, snapshot: strin
   return facts;
 }
 
-export function describeRollbackPreconditions(snapshot: string, { storages, zfs = [], isOnThinPool }: ManualRollbackFacts): string {
+export function listRollbackPreconditions(snapshot: string, { storages, zfs = [], isOnThinPool }: ManualRollbackFacts): readonly string[] {
   const blockers = listRollbackBlockers(zfs, snapshot);
   const clones = blockers.flatMap((newer) => newer.clones ?? []);
   const held = blockers.filter(({ isHeld, holds = [] }) => isHeld === true && holds.length === 0).map(formatZfsSnapshot);
@@ -44,9 +44,7 @@ export function describeRollbackPreconditions(snapshot: string, { storages, zfs 
     ...(storages?.kind === 'newer-snapshots' && blockers.length === 0 ? ['a rollback needs its newer snapshots to be deleted first'] : []),
     ...(clones.length === 0 ? [] : [`a rollback needs these clones of newer snapshots to be destroyed first: ${formatShortList(clones)}`]),
     ...(held.length === 0 ? [] : [`a rollback needs the holds on ${formatShortList(held)} to be released first`]),
-  ]
-    .map((text) => `; ${text}`)
-    .join('');
+  ];
 }
 
 /** Another tool will have taken further snapshots by the time somebody reads the commands, so they cannot name each one. */

@@ -22,11 +22,13 @@ import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } 
 import { findLastLockWait } from '../steps/guest-lock.ts';
 import {
   describeLostSnapshots,
-  describeRollbackPreconditions,
+  listRollbackPreconditions,
   listRollbackPreparations,
   readManualRollbackFacts,
   type ManualRollbackFacts,
 } from './manual-rollback.ts';
+import type { Cause } from '../../../model/run/cause.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 /**
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
@@ -128,7 +130,7 @@ export function createRollbackRefusal(
  * Describes the snapshot that is kept after patching a guest has failed. The text gives the snapshot's time and the commands for rolling
  * back to it and for deleting it.
  */
-export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext, facts: ManualRollbackFacts = {}): readonly string[] {
+export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext, facts: ManualRollbackFacts = {}): readonly Cause[] {
   const name = findKeptSnapshot(step, context);
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
@@ -137,15 +139,26 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
     const own = getRunSnapshotName(context.state().run);
     const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
     return [
-      `snapshot ${own} may remain; once no task is running for the guest, run on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, own)}`,
-      `if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
+      {
+        code: 'copy.kept',
+        copy: own,
+        headline: `snapshot ${own} may remain`,
+        advice: `once no task is running for the guest, run on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, own)}`,
+      },
+      {
+        code: 'copy.kept',
+        copy: own,
+        headline: '',
+        advice: `if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
+      },
     ];
   }
   if (name === undefined) return [];
+  const kept: Cause = { code: 'copy.kept', copy: name, headline: `snapshot ${name} was kept` };
   if (findUnfinishedRollback(context.state(), guest.vmid) !== undefined)
-    return [`snapshot ${name} was kept; once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
+    return [{ ...kept, advice: `once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   if (isRolledBackToSnapshot(step, context.state()))
-    return [`snapshot ${name} was kept; when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}`];
+    return [{ ...kept, advice: `when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   const commands = [
     ...listRollbackPreparations(guest, name, facts),
     `${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`,
@@ -155,8 +168,15 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [
-    `snapshot ${name} was kept${describeAge(step, name, context)}${describeRollbackPreconditions(name, facts)}; to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, facts)}, run ${back}`,
-    `to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}`,
+    {
+      ...kept,
+      ...(name === getRunSnapshotName(context.state().run)
+        ? omitUndefined({ evidence: describeAge(step, context) })
+        : { headline: `${kept.headline} (from an earlier run)` }),
+      preconditions: listRollbackPreconditions(name, facts),
+      advice: `to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, facts)}, run ${back}`,
+    },
+    { ...kept, headline: '', advice: `to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` },
   ];
 }
 
@@ -165,7 +185,7 @@ function findKeptSnapshot(step: MachineStep, context: RunContext): string | unde
 }
 
 /** Like `describeKeptGuestSnapshot`, with what the guest's storages need for a rollback. */
-export async function readKeptSnapshotNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+export async function readKeptSnapshotNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const name = findKeptSnapshot(step, context);
   return describeKeptGuestSnapshot(step, context, name === undefined ? {} : await readManualRollbackFacts(step, name, context));
 }
@@ -187,11 +207,10 @@ function formatSnapshotTime(step: MachineStep, name: string, context: RunContext
 }
 
 /** The text may be read days later, so it gives an age only as the reason why the guest was not rolled back. */
-function describeAge(step: MachineStep, name: string, context: RunContext): string {
-  if (name !== getRunSnapshotName(context.state().run)) return ' (from an earlier run)';
+function describeAge(step: MachineStep, context: RunContext): string | undefined {
   const { ms, isCertain } = getSnapshotAge(step, context) ?? { ms: 0, isCertain: false };
-  if (!isCertain) return ` (probably ${formatDuration(ms)} old, which is too uncertain for an automatic rollback)`;
-  if (ms <= maxAutoRollbackSnapshotAgeMs) return '';
+  if (!isCertain) return `probably ${formatDuration(ms)} old, which is too uncertain for an automatic rollback`;
+  if (ms <= maxAutoRollbackSnapshotAgeMs) return undefined;
   const lock = findLastLockWait(step, context)?.lock;
-  return ` (${formatDuration(ms)} old${lock === undefined ? '' : ` after waiting for the guest's ${lock} lock`}, too old for an automatic rollback)`;
+  return `${formatDuration(ms)} old${lock === undefined ? '' : ` after waiting for the guest's ${lock} lock`}, too old for an automatic rollback`;
 }

@@ -15,6 +15,7 @@ import { describeDiscardedWrites } from './rollback-facts.ts';
 import { findDoubt } from '../../../engine/machines/remaining-work.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
+import { toRemark } from '../../../model/run/cause.ts';
 
 const guestIsDown: readonly string[] = ['the guest does not start or answer'];
 
@@ -46,7 +47,10 @@ export async function concludeGuestFailure(
     // The update is still due once a later run, or the administrator, has completed the rollback.
     const blame =
       last.guest !== undefined && findUnfinishedRollback(context.state(), last.guest.vmid) !== undefined ? { isUpdateBlamed: true } : {};
-    return { notes: findDoubt(last.node, context.state()) === undefined ? [] : [describeDiscardedWrites(last, context)], ...blame };
+    return {
+      notes: findDoubt(last.node, context.state()) === undefined ? [] : [toRemark(describeDiscardedWrites(last, context))],
+      ...blame,
+    };
   }
   const remaining = listObservedDamage(last, code, context);
   const isUpdateBlamed = !isDamageUnchanged('damage' in rollback ? rollback.damage : [], remaining);
@@ -55,13 +59,16 @@ export async function concludeGuestFailure(
     describeDiscardedWrites(last, context),
     `its log from before the rollback is ${formatRunFileLocation(context.state(), buildMachineLogFileName('journal', last.node))}`,
     ...(isUpdateBlamed ? [] : ['the damage is the same without the update, so the update was not the cause, and nothing was rejected']),
-  ];
+  ].map(toRemark);
   return { notes, isUpdateBlamed, ...(remaining.length === 0 ? {} : { unrelatedDamage: remaining }) };
 }
 
 async function concludeWithoutRollback(step: MachineStep, code: PauseCode | undefined, context: RunContext): Promise<FailureConclusion> {
   if (await isDamageKnownAsUnrelated(step, code, context))
-    return { notes: ['the guest keeps its update, because an earlier rollback did not repair the same damage'], isUpdateBlamed: false };
+    return {
+      notes: [toRemark('the guest keeps its update, because an earlier rollback did not repair the same damage')],
+      isUpdateBlamed: false,
+    };
   // The administrator may roll the guest back, restore it or downgrade it, and the next run must not repeat the update then.
   if (listObservedDamage(step, code, context).length > 0) await rejectVersionsOfFailedUpgrade(step, context, true);
   return { notes: [] };

@@ -63,7 +63,7 @@ export function planGuestRollback(
   const firstStarted = upgradeWords.find((word) => getStatus(word) !== 'waiting');
   const failedWord = getStepKindWithoutStage(step.kind);
   if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))
-    return { steps: [drop], undone: `the guest was not changed; next: ${reason.advice}` };
+    return { steps: [drop], undone: { code: 'turn.undone', headline: 'the guest was not changed', advice: reason.advice } };
   const logFile = buildMachineLogFileName(failedWord === 'update-app' ? 'update' : 'journal', node);
   const failure = { code, isHostFault, hasUpgradeStarted: firstStarted !== undefined, isVerified: getStatus('prove') === 'done' };
   if (!decideGuestRollback(step, context, { isCausedByUpgrade: isGuestFailureCausedByUpgrade(failure) }).allowed) return undefined;
@@ -78,7 +78,11 @@ export function planGuestRollback(
       buildStep('prove', 'checking that all services are back'),
       drop,
     ],
-    undone: `the guest was rolled back to its snapshot and works again; ${describeDiscardedWrites(step, context)}; next: see ${formatRunFileLocation(context.state(), logFile)}`,
+    undone: {
+      code: 'turn.undone',
+      headline: `the guest was rolled back to its snapshot and works again; ${describeDiscardedWrites(step, context)}`,
+      advice: `see ${formatRunFileLocation(context.state(), logFile)}`,
+    },
   };
 }
 

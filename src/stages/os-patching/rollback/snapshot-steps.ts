@@ -120,7 +120,7 @@ export async function planFailedSnapshotCleanUp(
     deleteSnapshotHandler,
     'removing what the failed snapshot has left',
   );
-  return { steps: [{ ...drop, guest }], undone: `the guest was not changed; next: ${reason.advice}` };
+  return { steps: [{ ...drop, guest }], undone: { code: 'turn.undone', headline: 'the guest was not changed', advice: reason.advice } };
 }
 
 export const deleteSnapshotHandler = defineGuestJobStep(

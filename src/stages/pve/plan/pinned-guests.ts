@@ -12,6 +12,7 @@ import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
+import { toSkipFields } from '../../../model/plan/skip-causes.ts';
 
 /** Lists the titles of the running guests that prevent a drain, if the node has its own `reboot: never`. */
 export function listPinnedGuests(node: string, cluster: ClusterState, config: Config, scope: DrainScope = 'all'): readonly string[] {
@@ -42,8 +43,7 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   if (limit !== undefined && scope !== 'none') return { why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
   const guests = listPinnedGuests(node, cluster, config, scope);
   if (guests.length === 0) return undefined;
-  // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.runSchedule)}`;
   const why = `${need}, but ${formatList(guests)} cannot leave`;
-  return { why: `${why}; next: ${remedy}`, remedy, hasSkippedUpdates: true };
+  return { ...toSkipFields({ code: 'turn.skipped', headline: why, advice: remedy }), remedy, hasSkippedUpdates: true };
 }

@@ -39,7 +39,7 @@ import {
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import {
   findRebootBlocker,
-  formatRebootAdvice,
+  describeSkippedReboot,
   listPlannedRebootReasons,
   findRebootRemedy,
   findRebootingSchedule,
@@ -59,6 +59,7 @@ import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-sc
 import { orderNodesByVersions, type VersionOrder } from './version-order.ts';
 import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
 import { listWorsenedNodes } from '../../../gates/open-damage.ts';
+import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -153,9 +154,14 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
       return {
         kind: 'left',
         reason: {
-          why:
-            [`a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker}`, ...skippedCeph].join('; ') +
-            formatRebootAdvice(name, cluster, config),
+          ...toSkipFields(
+            describeSkippedReboot(
+              [`a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker}`, ...skippedCeph].join('; '),
+              name,
+              cluster,
+              config,
+            ),
+          ),
           remedy: findRebootRemedy(name, cluster, config) ?? fixAndRecheck,
           ...(findRebootingSchedule(name, cluster, config) === undefined ? {} : { isExpected: true }),
         },
@@ -232,7 +238,7 @@ function addKernelPin(reason: SkipReason, name: string, facts: HostFacts): SkipR
 function addUnusedFixes(reason: SkipReason, name: string, facts: HostFacts): SkipReason {
   const unused = describeUnusedFixes(name, facts.unusedFixes);
   if (unused === undefined) return reason;
-  return isSkippedAsUpToDate(reason) ? unused : { ...reason, why: `${reason.why}; ${unused.why}` };
+  return isSkippedAsUpToDate(reason) ? unused : appendSkipReason(reason, unused);
 }
 
 function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: Config): GuestEvacuation {

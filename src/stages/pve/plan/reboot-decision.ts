@@ -17,6 +17,8 @@ import { listPinnedGuests } from './pinned-guests.ts';
 import { listSchedules } from '../../../config/schedules.ts';
 import { resolveScheduleScope } from '../../../engine/schedules/schedule-scope.ts';
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
+import { toRemark, type Cause } from '../../../model/run/cause.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
 
 /**
  * Checks that all facts are known that are needed to decide whether a patched node reboots and which guests must leave or return.
@@ -35,7 +37,7 @@ export function findMissingDataForRebootDecision(name: string, cluster: ClusterS
 
 export interface RebootDecision {
   readonly reasons: readonly string[];
-  readonly left?: string;
+  readonly left?: Cause;
   /** True if the settings want the reboot of a single server, but do not let its guests be shut down. */
   readonly lacksShutdownPolicy?: true;
 }
@@ -59,10 +61,10 @@ export function decideReboot(
   const pin = config.rollback === undefined ? findOutdatedKernelPin(facts) : undefined;
   const blocker = reasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   return blocker === undefined
-    ? { reasons, ...(pin === undefined ? {} : { left: describeKernelPin(pin) }) }
+    ? { reasons, ...(pin === undefined ? {} : { left: toRemark(describeKernelPin(pin)) }) }
     : {
         reasons: [],
-        left: `a reboot is due (${reasons.join('; ')}) but was skipped, because ${blocker}${formatRebootAdvice(name, cluster, config)}`,
+        left: describeSkippedReboot(`a reboot is due (${reasons.join('; ')}) but was skipped, because ${blocker}`, name, cluster, config),
         ...(isNodeNeverRebooted(config, name) ? {} : { lacksShutdownPolicy: true }),
       };
 }
@@ -88,10 +90,8 @@ export function findRebootingSchedule(name: string, cluster: ClusterState, confi
   )?.name;
 }
 
-/** Returns the end of a message about a skipped reboot. */
-export function formatRebootAdvice(name: string, cluster: ClusterState, config: Config): string {
-  const remedy = findRebootRemedy(name, cluster, config);
-  return remedy === undefined ? '' : `; next: ${remedy}`;
+export function describeSkippedReboot(headline: string, name: string, cluster: ClusterState, config: Config): Cause {
+  return { code: 'restart.due', headline, ...omitUndefined({ advice: findRebootRemedy(name, cluster, config) }) };
 }
 
 /** Returns why the node will need a reboot after `set` is installed, even if its guests prevent one. */

@@ -11,6 +11,7 @@ import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts
 import { addSecurityFixes, listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import { describeRestartCauses } from '../../../model/plan/possible-restarts.ts';
 import { formatNodeRebootCommand, listRestartReasons } from '../../../model/restart-need.ts';
+import { toSkipFields } from '../../../model/plan/skip-causes.ts';
 
 /**
  * Returns why the node will need a reboot after `set` is installed. A new kernel does not count if another one is pinned, or if it belongs
@@ -56,9 +57,12 @@ export function describeUnusedFixes(node: string, unusedFixes: HostFacts['unused
   const reasons = listRestartReasons([], unusedFixes);
   if (!reasons.known) return { why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: 'proxroll updates --refresh' };
   if (reasons.value.length === 0) return undefined;
-  // The summary of a run shows no remedies, so the reason has the command too.
   const remedy = formatNodeRebootCommand(node);
-  return { why: `a reboot is due (${reasons.value.join('; ')}); next: ${remedy}`, remedy, awaitsNextRestart: true };
+  return {
+    ...toSkipFields({ code: 'restart.due', headline: 'a reboot is due', evidence: reasons.value.join('; '), advice: remedy }),
+    remedy,
+    awaitsNextRestart: true,
+  };
 }
 
 /** Returns why security fixes will make the node reboot under `restart_for_fixes: all`. For a pending fix, only the upgrade decides that. */

@@ -21,6 +21,7 @@ import { admitLateRestart, isRunBoundToPlan } from '../../../gates/plan-revision
 import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import type { RebootDecision } from '../plan/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';
+import type { Cause } from '../../../model/run/cause.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
@@ -79,7 +80,11 @@ function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed:
 export function deferUnannouncedReboot(node: string, decision: RebootDecision, context: RunContext): RebootDecision {
   const request = { admitted: getAdmittedPlan(context), run: context.state(), config: context.runtime.config };
   if (decision.reasons.length === 0 || isRunBoundToPlan(request.run, request.config) || admitLateRestart(node, request)) return decision;
-  const left = `a reboot is due (${decision.reasons.join('; ')}) but the plan did not announce it; next: ${formatNodeRebootCommand(node)}`;
+  const left: Cause = {
+    code: 'restart.due',
+    headline: `a reboot is due (${decision.reasons.join('; ')}) but the plan did not announce it`,
+    advice: formatNodeRebootCommand(node),
+  };
   return { reasons: [], left };
 }
 

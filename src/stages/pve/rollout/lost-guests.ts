@@ -8,7 +8,7 @@ import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { formatGuestTitle, getGuestCliTool, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
-import type { HealthProblem } from '../../../model/run/health.ts';
+import { type HealthProblem, toHealthProblem } from '../../../model/run/health.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 
 export async function listLostGuests(context: RunContext): Promise<readonly HealthProblem[]> {
@@ -25,16 +25,26 @@ export async function listLostGuests(context: RunContext): Promise<readonly Heal
       .filter((guest) => cluster.earlierHaErrors?.includes(getHaServiceId(guest)) !== true);
     const moving = guests.filter((guest) => movingVmids.includes(guest.vmid) && !failedInHa.includes(guest));
     return [
-      ...failedInHa.map((guest) => ({
-        subject: formatGuestTitle(guest),
-        problem: `the HA manager has stopped trying to start it on ${guest.node}; next: proxroll check`,
-      })),
+      ...failedInHa.map((guest) =>
+        toHealthProblem(formatGuestTitle(guest), {
+          code: 'guest.lost',
+          headline: `the HA manager has stopped trying to start it on ${guest.node}`,
+          advice: 'proxroll check',
+        }),
+      ),
       ...(await Promise.all(moving.map((guest) => checkMovedGuest(guest, context)))).flat(),
     ];
   } catch (error) {
     if (!isTransientError(error)) throw error;
     const what = movingVmids.length === 0 ? 'HA guests' : 'moved guests';
-    return [{ subject: 'cluster', problem: `the ${what} could not be checked (${error.message}); next: proxroll check` }];
+    return [
+      toHealthProblem('cluster', {
+        code: 'guest.lost',
+        headline: `the ${what} could not be checked`,
+        evidence: error.message,
+        advice: 'proxroll check',
+      }),
+    ];
   }
 }
 
@@ -43,8 +53,20 @@ async function checkMovedGuest(guest: GuestFacts, context: RunContext): Promise<
   const status = await tryQuery(getHostShell(context, guest.node), guestStatusQuery(guest));
   const subject = formatGuestTitle(guest);
   if (!status.known || status.value.kind === 'not-here')
-    return [{ subject, problem: 'its move was not completed, and its state is unknown; next: check that it runs' }];
+    return [
+      toHealthProblem(subject, {
+        code: 'guest.lost',
+        headline: 'its move was not completed, and its state is unknown',
+        advice: 'check that it runs',
+      }),
+    ];
   if (status.value.status.kind !== 'stopped') return [];
   const start = `on ${guest.node}: ${getGuestCliTool(guest.kind)} start ${guest.vmid}`;
-  return [{ subject, problem: `it is not running, because its move was not completed; next: once no task is running for it, ${start}` }];
+  return [
+    toHealthProblem(subject, {
+      code: 'guest.lost',
+      headline: 'it is not running, because its move was not completed',
+      advice: `once no task is running for it, ${start}`,
+    }),
+  ];
 }

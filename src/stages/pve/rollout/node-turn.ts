@@ -63,6 +63,7 @@ import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } 
 import { isWaveGivenUp, undoDrain, undoRebootPreparation } from './limit-turn.ts';
 import { mustShutDownInDrain } from '../steps/first-guests.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
+import { formatCause, toNoteFields, toRemark, type Cause } from '../../../model/run/cause.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -142,7 +143,7 @@ async function rebootAndVerify(node: string, before: PlannedStepGroup, context: 
     node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
     rebooted,
-    left: [...rejected, ...(after.left === undefined ? [] : [after.left]), ...unusedFixes, ...newerUpdates],
+    ...toNoteFields([...rejected, ...(after.causes ?? []), ...unusedFixes, ...newerUpdates]),
     ...(rejected.length === 0 ? {} : { failed: true }),
     ...(newerUpdates.length === 0 ? {} : { hasNewerUpdates: true }),
     ...(failedReplicationJobs.length === 0 ? {} : { failedReplicationJobs }),
@@ -153,7 +154,7 @@ async function rebootAndVerify(node: string, before: PlannedStepGroup, context: 
 }
 
 /** A node can wait a week between its upgrade and its reboot. It does not get the updates that have appeared meanwhile. */
-function describeNewerUpdates(node: string, context: RunContext): readonly string[] {
+function describeNewerUpdates(node: string, context: RunContext): readonly Cause[] {
   const { host } = getNodeOrThrow(context.getClusterState(), node);
   const { changes, withheld = [] } = host.answered && host.facts.pending.known ? host.facts.pending.value : emptyPackageSet;
   // The run's report already names the unapproved updates that its plan knows.
@@ -166,7 +167,9 @@ function describeNewerUpdates(node: string, context: RunContext): readonly strin
   const names = [...changes, ...unapproved].map(({ name }) => name);
   if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
   const runAgain = `proxroll run${formatScheduleOption(context.state().schedule?.name)}`;
-  return [`updates have appeared since its upgrade (${formatShortList(names)}); next: ${runAgain}`];
+  return [
+    { code: 'updates.newer', headline: 'updates have appeared since its upgrade', evidence: formatShortList(names), advice: runAgain },
+  ];
 }
 
 /** Some problems, such as a backup, must be gone before the reboot is even prepared. The reboot step checks for all other problems. */
@@ -292,8 +295,9 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     }
     await warnOfUnavailableSecurityUpdatesOn(node, planned.reason.leftByApproval ?? [], context);
     const rejected = listRejectedInstallNotes(node, context.state());
-    const { why, remedy = '' } = planned.reason;
-    const needsAdvice = findNodeLimit(config, node) !== undefined && !why.endsWith(remedy);
+    const { why, remedy, causes } = planned.reason;
+    const needsAdvice = findNodeLimit(config, node) !== undefined && causes === undefined && remedy !== undefined;
+    const skip: readonly Cause[] = needsAdvice ? [{ code: 'turn.skipped', headline: why, advice: remedy }] : (causes ?? [toRemark(why)]);
     const isUpToDate = isSkippedAsUpToDate(planned.reason);
     const packages = isUpToDate ? getInstalledPackages(node, context.state()).set.changes.length : 0;
     await context.record({
@@ -301,7 +305,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
       node,
       packages,
       rebooted: false,
-      left: [...rejected, ...(packages === 0 ? [needsAdvice ? `${why}; next: ${remedy}` : why] : [])],
+      ...toNoteFields([...rejected, ...(packages === 0 ? skip : [])]),
       ...(rejected.length === 0 ? {} : { failed: true }),
       ...(isUpToDate && packages === 0 ? { upToDate: true } : {}),
     });
@@ -353,7 +357,8 @@ async function planRebootWave(node: string, before: PlannedStepGroup, context: R
   const wave: PlannedStepGroup = {
     wave: `after:${node}`,
     steps: [...steps, ...listPlannedCanarySteps(node, context)],
-    ...omitUndefined({ left, lacksShutdownPolicy: decision.lacksShutdownPolicy }),
+    ...(left === undefined ? {} : { left: formatCause(left), causes: [left] }),
+    ...omitUndefined({ lacksShutdownPolicy: decision.lacksShutdownPolicy }),
     ...(isCephOutdated ? { hasOutdatedCeph: true } : {}),
   };
   const stage = reasons.length === 0 ? 'planned' : 'rebooting';

@@ -14,6 +14,7 @@ import { undoDrain } from './limit-turn.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
+import { toNoteFields, type Cause } from '../../../model/run/cause.ts';
 
 /** Returns false if the whole run has to end or pause. The other machines go on only if a run without nodes could start now. */
 export async function tryStopNodeWork(error: unknown, node: string, context: RunContext): Promise<boolean> {
@@ -57,6 +58,10 @@ export async function endStoppedTurn(node: string, limit: NodeLimit, context: Ru
   if (context.state().nodesDone.some((turn) => turn.node === node)) return;
   await undoDrain(node, context);
   const packages = getInstalledPackages(node, context.state()).set.changes.length;
-  const left = `${packages === 0 ? '' : 'upgraded, but not rebooted, because '}${describeObstacle(limit)}; next: ${limit.advice}`;
-  await context.record({ type: 'node.done', node, packages, rebooted: false, left: [left] });
+  const cause: Cause = {
+    code: 'turn.skipped',
+    headline: `${packages === 0 ? '' : 'upgraded, but not rebooted, because '}${describeObstacle(limit)}`,
+    advice: limit.advice,
+  };
+  await context.record({ type: 'node.done', node, packages, rebooted: false, ...toNoteFields([cause]) });
 }

@@ -10,6 +10,8 @@ import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { listRestartReasons, selectInstalledFixes } from '../../../model/restart-need.ts';
 import { describeUnusedFixes, listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
+import type { Cause } from '../../../model/run/cause.ts';
+import { listSkipCauses } from '../../../model/plan/skip-causes.ts';
 
 const cephPackagePattern = /ceph|rados|rbd|rgw/;
 
@@ -29,7 +31,7 @@ export async function listUnusedFixNotes(
   upgraded: PackageSet,
   after: PlannedStepGroup,
   context: RunContext,
-): Promise<readonly string[]> {
+): Promise<readonly Cause[]> {
   const { host } = getNodeOrThrow(context.getClusterState(), node);
   // A reboot that is due but was skipped has been reported already, and activates every fix.
   if (host.answered && listCurrentRebootReasons(host.facts).length > 0) return [];
@@ -41,7 +43,7 @@ export async function listUnusedFixNotes(
     selectInstalledFixes(names, installed.changes).filter((name) => after.hasOutdatedCeph !== true || !cephPackagePattern.test(name)),
   );
   const reason = describeUnusedFixes(node, remaining);
-  return reason === undefined ? [] : [reason.why];
+  return reason === undefined ? [] : listSkipCauses(reason);
 }
 
 function readUnusedFixes(node: string, installed: PackageSet, context: RunContext): Promise<QueryResult<readonly string[]>> {

@@ -11,6 +11,7 @@ import {
 import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/steps/define-step.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { GuestTurn, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
+import { formatCause } from '../../../../src/model/run/cause.ts';
 
 const minuteMs = 60_000;
 const earlierSnapshot = 'proxroll-20260222-0400-1111';
@@ -30,7 +31,7 @@ function decide(turn: GuestTurn, isCausedByUpgrade = true): string {
 async function describeSnapshot(turn: GuestTurn, failed = 'prove'): Promise<string> {
   const [step, { context }] = [turn.buildStep(failed), turn.harness];
   await turn.harness.drive(refreshMachineConnectionTarget(step, context));
-  return describeKeptGuestSnapshot(step, context).join('\n');
+  return describeKeptGuestSnapshot(step, context).map(formatCause).join('\n');
 }
 
 for (const [what, isCommandOnly, answers, expected] of [
@@ -156,10 +157,9 @@ test('says which ZFS snapshots a manual rollback destroys, and how', async () =>
   const describe = (...names: readonly string[]): string => {
     const zfs = names.map((name) => ({ dataset: 'tank/disk', name, isInConfig: name !== 'auto' }));
     return (
-      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, { zfs })[0]?.replace(
-        /.*snapshots of this guest|; qm rollback.*/g,
-        '',
-      ) ?? ''
+      describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, { zfs })
+        .map(formatCause)[0]
+        ?.replace(/.*snapshots of this guest|; qm rollback.*/g, '') ?? ''
     );
   };
   const force = `qm stop 120; zfs rollback -r tank/disk@${snapshotName}`;
