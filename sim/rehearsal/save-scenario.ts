@@ -71,6 +71,7 @@ function omitScheduleWindows(config: Config): Config {
 /** A reason may quote whatever a machine has printed. */
 function omitPrivateReason({
   remedy: _remedy,
+  causes: _causes,
   leftByApproval: _leftByApproval,
   failedElsewhere: _failedElsewhere,
   withheldCommand: _withheldCommand,

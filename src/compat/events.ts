@@ -1,5 +1,6 @@
 import type { RunEvent, RunEventPayload } from '../model/run/event.ts';
 import { restoreCauses, restoreWaveCauses } from './turn-notes.ts';
+import { restoreNextWindow } from './window-pauses.ts';
 
 /** Adds the fields that an earlier release has stored only as part of a sentence. */
 export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload<'warned'>[]): RunEvent {
@@ -7,5 +8,8 @@ export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload
   if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };
   if (event.type === 'run.abandoned' && event.unfinished !== undefined)
     return { ...event, unfinished: event.unfinished.map((machine) => restoreCauses(machine, warnings)) };
+  if (event.type === 'warned' && event.headline.startsWith('the guest agent could not be set up'))
+    return { ...event, isAgentGivenUp: true };
+  if (event.type === 'run.paused' && event.code === 'window.closed') return { ...restoreNextWindow(event), ...event };
   return event;
 }

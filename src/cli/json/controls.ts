@@ -2,7 +2,7 @@
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts';
 import type { Rejection } from '../../model/packages/rejection.ts';
-import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import { boolean, flag, list, named, number, object, oneOf, optional, text, texts, internalField } from './json-type.ts';
 
 interface RequestResult {
   readonly request: ControlRequest;
@@ -70,6 +70,8 @@ const rejection = named(
     by: [optional(text), 'Who rejected it.'],
     atMs: [optional(number), 'When.'],
     automatic: [flag, 'True if a run rejected it.'],
+    isLeftInstalled: internalField,
+    hasFailedToInstall: internalField,
   }),
 );
 

@@ -3,7 +3,21 @@ import type { RecordedPause, RunState } from '../../engine/journal/run-state.ts'
 import type { AcceptableFinding, AcceptedFinding, FindingKey } from '../../model/run/acceptance.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { advice, flag, list, named, number, numbers, object, oneOf, optional, text, texts, type Fields } from './json-type.ts';
+import {
+  advice,
+  flag,
+  list,
+  named,
+  number,
+  numbers,
+  object,
+  oneOf,
+  optional,
+  text,
+  texts,
+  type Fields,
+  internalField,
+} from './json-type.ts';
 import { machineTitle } from './machines.ts';
 
 export const explanationFields: Fields<Pick<Finding, 'headline' | 'evidence' | 'advice'>> = {
@@ -88,6 +102,7 @@ export const pause = named(
     by: [optional(text), 'Who asked for the pause.'],
     atMs: [number, 'When the run paused.'],
     votes: [optional(votes), "The cluster's quorum votes."],
+    nextWindow: internalField,
     kernelErrors: [optional(texts), 'The kernel errors that resuming accepts.'],
     guestsDown: [optional(numbers), 'The VMIDs of the guests that stay down if the run is resumed.'],
     unhealthyNodes: [optional(texts), 'The nodes whose storages a resumed run does not wait for.'],
@@ -109,6 +124,7 @@ export const warnings = list(
     isDoubt: [flag, 'True if the verification found the machine neither healthy nor broken.'],
     faultyPool: [optional(text), 'The full or unhealthy storage that is the reason for that, as `NODE/STORAGE`.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
+    isAgentGivenUp: internalField,
     isWait: [flag, 'True if the warning says what the run is waiting for.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],
   }),

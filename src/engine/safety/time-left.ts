@@ -3,7 +3,7 @@ import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { PauseError } from '../../model/run/pause.ts';
+import { PauseError, type NextWindow, type PauseReason } from '../../model/run/pause.ts';
 import { measureUnpausedMs } from '../../model/time/age.ts';
 import {
   getLongestWindowMinutes,
@@ -33,7 +33,7 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
     throw new PauseError('window.closed', {
       headline: `${machine} was not started: it would not finish before the maintenance window closes`,
       evidence: `${needed}, but only ${formatDuration(window.leftMinutes * 60_000)} remain, so it would overrun by ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)}`,
-      advice: formatShortWindowAdvice(neededMs, config, ports.clock.now()),
+      ...adviseOnShortWindow(neededMs, config, ports.clock.now()),
     });
   const lateMs = neededMs - getRunTimeLeftMs(context);
   if (lateMs > 0)
@@ -77,11 +77,15 @@ export function explainWindowsTooShort(parts: readonly PatchDurationEstimate[], 
   return neededMs <= longestMs ? undefined : `${needed}, but the longest window has only ${formatDuration(longestMs)}`;
 }
 
-function formatShortWindowAdvice(neededMs: number, config: Config, nowMs: number): string {
+type WindowAdvice = Pick<PauseReason, 'advice' | 'nextWindow'>;
+
+function adviseOnShortWindow(neededMs: number, config: Config, nowMs: number): WindowAdvice {
   const longestMs = getLongestWindowMinutes(parseConfiguredWindows(config), nowMs) * 60_000;
   return neededMs <= longestMs
-    ? `make the window longer, or wait: ${formatNextWindowAdvice(config, nowMs)}`
-    : `waiting does not help, because the longest window has only ${formatDuration(longestMs)}; to continue outside the windows: proxroll resume --now; or make a window longer`;
+    ? adviseNextWindow({ isAfterShortWindow: true }, getFollowingWindowMs(config, nowMs))
+    : {
+        advice: `waiting does not help, because the longest window has only ${formatDuration(longestMs)}; to continue outside the windows: proxroll resume --now; or make a window longer`,
+      };
 }
 
 /**
@@ -99,31 +103,35 @@ export function assertWindowOpen(consequence: string, { runtime: { config, ports
 export function findClosedWindowPause(consequence: string, config: Config, nowMs: number): PauseError | undefined {
   const window = getConfiguredWindowStatus(config, nowMs);
   if (window.kind !== 'closed') return undefined;
-  return createNextWindowPause(
-    `${consequence}: no maintenance window is open`,
-    `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-    config,
-    nowMs,
-  );
+  const opensIn = formatDuration(window.opensInMinutes * 60_000);
+  return new PauseError('window.closed', {
+    headline: `${consequence}: no maintenance window is open`,
+    evidence: `the next one opens in ${opensIn}`,
+    ...adviseNextWindow({ opensIn }, getFollowingWindowMs(config, nowMs)),
+  });
 }
 
 export function createNextWindowPause(headline: string, evidence: string, config: Config, nowMs: number): PauseError {
-  return new PauseError('window.closed', { headline, evidence, advice: formatNextWindowAdvice(config, nowMs) });
+  return new PauseError('window.closed', { headline, evidence, ...adviseNextWindow({}, getFollowingWindowMs(config, nowMs)) });
 }
 
-function formatNextWindowAdvice(config: Config, nowMs: number): string {
-  const date = formatWeekdayDateTime(getFollowingWindowMs(config, nowMs));
-  return `proxroll.timer will resume the run in the next window, on ${date}; to continue outside the windows: proxroll resume --now`;
+function adviseNextWindow(nextWindow: NextWindow, resumesAtMs: number | undefined): WindowAdvice {
+  const alternative = nextWindow.isAfterShortWindow === true ? 'make the window longer, or wait: ' : '';
+  const when = resumesAtMs === undefined ? ' in which it may start runs' : `, on ${formatWeekdayDateTime(resumesAtMs)}`;
+  return {
+    advice: `${alternative}proxroll.timer will resume the run in the next window${when}; to continue outside the windows: proxroll resume --now`,
+    nextWindow,
+  };
 }
 
-/** A journal stores the advice of a pause only as text. A hold, an outage or an edit of the windows may have moved its date since. */
+/** A hold, an outage or an edit of the windows may have moved the date since the run paused. */
 export function withCurrentResumeDate(state: RunState, schedules: readonly ScheduleStatus[] | undefined): RunState {
   const schedule = schedules?.find(({ lastRun }) => lastRun?.run === state.run);
-  if (schedule === undefined || state.phase !== 'paused' || state.paused?.code !== 'window.closed') return state;
-  const when = schedule.resumesAtMs === undefined ? ' in which it may start runs' : `, on ${formatWeekdayDateTime(schedule.resumesAtMs)}`;
-  const advice = state.paused.advice.replace(/(?<=in the next window), on [^;]+/, when);
-  const evidence = state.paused.evidence.replace(/^the next one opens in ([^;]+)/, 'when the run paused, the next one was $1 away');
-  return { ...state, paused: { ...state.paused, advice, evidence } };
+  if (schedule === undefined || state.phase !== 'paused' || state.paused?.nextWindow === undefined) return state;
+  const { nextWindow } = state.paused;
+  const evidence =
+    nextWindow.opensIn === undefined ? state.paused.evidence : `when the run paused, the next one was ${nextWindow.opensIn} away`;
+  return { ...state, paused: { ...state.paused, ...adviseNextWindow(nextWindow, schedule.resumesAtMs), evidence } };
 }
 
 function formatRoughDuration(ms: number): string {

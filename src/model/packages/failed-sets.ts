@@ -15,9 +15,6 @@ export const updateCommandName = 'update-command';
 /** Releases up to 0.6.0 name no author. They also blamed packages for the damage of a command, and for damage that outlasted the rollback. */
 export const automaticRejectionAuthor = 'proxroll';
 
-/** The start of the reason of a set that was left in the broken guest. It only matters if the administrator takes the update back. */
-export const leftInstalledReason = 'the guest stopped working';
-
 /** Nothing shows when a command has a new version to install. The margin lets a weekly schedule try it in its next run. */
 const commandRetryAfterMs = 6.5 * 86_400_000;
 
@@ -45,13 +42,8 @@ export function findRejectedUpdate(rejection: Rejection, updates: readonly Packa
   return updates.find(({ name, to }) => to === rejection.version && stripArchitecture(name) === rejection.package);
 }
 
-export function wasLeftInstalled({ automatic, reason }: Rejection): boolean {
-  return automatic === true && reason.startsWith(leftInstalledReason);
-}
-
-/** The end of the reason of a set whose installation has failed at this package. Another member, such as a library, may still be the cause. */
-export function formatFailedPackageNote(name: string): string {
-  return `, after an error in ${name}`;
+export function wasLeftInstalled({ isLeftInstalled }: Rejection): boolean {
+  return isLeftInstalled === true;
 }
 
 /** Reduces each set that was left installed to what has been taken back since, by a rollback or a downgrade. */
@@ -125,7 +117,7 @@ export function omitSetsWithCulprit(rejections: readonly Rejection[], isCulprit:
 function listFixTrials(set: FailedSet, all: readonly FailedSet[], offered: readonly PackageChange[]): readonly FailedSet[] {
   const fixes = set.filter((member) => findRejectedUpdate(member, offered.filter(mayBeSecurityFix)) !== undefined);
   if (fixes.length === 0) return [];
-  const failed = fixes.find((member) => member.reason.endsWith(formatFailedPackageNote(member.package)));
+  const failed = fixes.find((member) => member.hasFailedToInstall === true);
   if (failed !== undefined) return [set.filter(({ version }) => version !== failed.version)];
   if (fixes.length < set.length || set.some(({ by }) => by !== automaticRejectionAuthor)) return [fixes];
   // What two failures have in common is the likeliest culprit.

@@ -15,6 +15,10 @@ export interface Rejection {
   readonly machine?: string;
   /** True if a run has added the rejection by itself. */
   readonly automatic?: true;
+  /** True if its set was left in the broken guest. It only matters if the administrator takes the update back. */
+  readonly isLeftInstalled?: true;
+  /** True if the installation of its set has failed at this package. Another member, such as a library, may still be the cause. */
+  readonly hasFailedToInstall?: true;
 }
 
 /** The stored rejections. `isDamaged` says that reading them again will not help. */

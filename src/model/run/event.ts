@@ -319,6 +319,8 @@ export type RunEvent =
       readonly faultyPool?: string;
       /** True if the warning is about an update that waits for a restart. */
       readonly isRestartDue?: true;
+      /** True if the VM is patched without the guest agent that it was to get. */
+      readonly isAgentGivenUp?: true;
     }
   /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {

@@ -92,6 +92,15 @@ export interface PauseReason {
   readonly suspects?: readonly string[];
   /** The problems behind the pause that the user may override with `proxroll resume --accept`. A plain `resume` does not override them. */
   readonly acceptable?: readonly AcceptableFinding[];
+  /** Set if the advice is to wait for the next maintenance window, so that a view can give its present date. */
+  readonly nextWindow?: NextWindow;
+}
+
+export interface NextWindow {
+  /** How far away it was when the run paused, if that is the evidence. */
+  readonly opensIn?: string;
+  /** True if a window was open, but had too little time left. */
+  readonly isAfterShortWindow?: true;
 }
 
 /** The obstacle for which a timer's run undoes its temporary changes and ends, instead of pausing. */

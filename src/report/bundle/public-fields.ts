@@ -36,7 +36,7 @@ const fieldsByClass: Readonly<Record<Exclude<FieldClass, 'private'>, string>> = 
     precondition probes problem rebootReasons refused seen stays takesBack undone unheard unknownBecause unseen wave what why
     withoutSnapshot sizeUnknownBecause undoes.description condition.pools condition.root condition.storages shutdownFallbacks.* uri
     findings.id findings.subject accepted.id acceptable.id acceptable.subject remembered.pools remembered.root remembered.storages
-    preconditions steps.damage unrelatedDamage unrelatedDamage.items`,
+    opensIn preconditions steps.damage unrelatedDamage unrelatedDamage.items`,
   step: 'step steps.id precheck.id lateRestart.id back.id',
   setting: 'settings',
   node: 'manualNode only ownNode peers nodes.name limit.nodes tracks.node',

@@ -13,11 +13,7 @@ export function isSkipReported(problems: readonly MachineProblem[], subject: str
 
 /** A machine with an open problem can have other warnings, so only those that share its words are repetitions. */
 export function isNoteReported(problems: readonly MachineProblem[], subject: string, note: string): boolean {
-  const toCause = (text: string): string =>
-    text
-      .replace(`${subject} `, '')
-      .replace(/^it /, '')
-      .replace(/; next: .*/, '');
+  const toCause = (text: string): string => text.replace(`${subject} `, '').replace(/^it /, '');
   return problems.some(
     ({ machine, summary, evidence = '' }) =>
       machine === subject &&

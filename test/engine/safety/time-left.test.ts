@@ -128,11 +128,12 @@ test('the following window is the next one to open, also while one is open', () 
 });
 
 test('replaces the date in the advice of a run that waits for its window, and leaves other runs alone', () => {
-  const advice = 'it resumes in the next window, on Sun 2026-03-08 04:00; or resume it';
+  const advice =
+    'proxroll.timer will resume the run in the next window, on Sun 2026-03-08 04:00; to continue outside the windows: proxroll resume --now';
   const state = {
     run: 'ours',
     phase: 'paused',
-    paused: { code: 'window.closed', advice, evidence: 'the next one opens in 45 min' },
+    paused: { code: 'window.closed', advice, evidence: 'the next one opens in 45 min', nextWindow: { opensIn: '45 min' } },
   } as RunState;
   const others = [{}, { lastRun: { run: 'other' } }] as ScheduleStatus[];
   const listSchedules = (resumesAtMs?: number): readonly ScheduleStatus[] => [
@@ -141,11 +142,11 @@ test('replaces the date in the advice of a run that waits for its window, and le
   ];
   assert.match(
     withCurrentResumeDate(state, listSchedules(Date.UTC(2026, 2, 15, 11))).paused?.advice ?? '',
-    /^it resumes in the next window, on Sun 2026-03-15 \d\d:\d\d; or resume it$/,
+    /^proxroll.timer will resume the run in the next window, on Sun 2026-03-15 \d\d:\d\d; to continue outside the windows: proxroll resume --now$/,
   );
   assert.equal(
     withCurrentResumeDate(state, listSchedules()).paused?.advice,
-    'it resumes in the next window in which it may start runs; or resume it',
+    'proxroll.timer will resume the run in the next window in which it may start runs; to continue outside the windows: proxroll resume --now',
   );
   assert.equal(withCurrentResumeDate(state, listSchedules()).paused?.evidence, 'when the run paused, the next one was 45 min away');
   for (const schedules of [undefined, others]) assert.equal(withCurrentResumeDate(state, schedules), state);

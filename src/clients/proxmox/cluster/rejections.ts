@@ -20,6 +20,7 @@ import type { Shell } from '../../../ports/shell.ts';
 import { CommandFailedError, commandTimeoutsMs, mutatingCommand, readOnlyCommand, type HostShell } from '../../core/command.ts';
 import { rawQuery, runQuery, tryQuery, type Query } from '../../core/query.ts';
 import { listReplacedRejections } from '../../../model/packages/failed-sets.ts';
+import { fromStoredRejection, toStoredRejection } from '../../../compat/rejection-reasons.ts';
 
 /** The list cannot be changed, for a reason that the administrator has to remove. */
 export class RejectionListError extends Error {
@@ -64,13 +65,15 @@ export function parseRejections(text: string | undefined): RejectionList {
   const { data, error } = fileSchema.safeParse(json);
   if (data === undefined) return damaged(error.issues.map(({ path, message }) => `${path.join('.') || 'content'}: ${message}`)[0] ?? '');
   return knownValue(
-    data.rejections.map(({ by, machine, automatic, ...rest }) => ({ ...rest, ...omitUndefined({ by, machine, automatic }) })),
+    data.rejections.map(({ by, machine, automatic, ...rest }) =>
+      fromStoredRejection({ ...rest, ...omitUndefined({ by, machine, automatic }) }),
+    ),
   );
 }
 
 /** Writes one entry per line, so that a person can repair the file. */
 export function formatRejections(rejections: readonly Rejection[]): string {
-  return `{"rejections": [\n${rejections.map((rejection) => JSON.stringify(rejection)).join(',\n')}\n]}\n`;
+  return `{"rejections": [\n${rejections.map((rejection) => JSON.stringify(toStoredRejection(rejection))).join(',\n')}\n]}\n`;
 }
 
 /** A missing file means that nothing is rejected only while pmxcfs is mounted, which `.members` shows. */

@@ -3,18 +3,13 @@ import { addFailedSet, RejectionListError } from '../../../clients/proxmox/clust
 import { findFailedPackage, findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../../../engine/machines/turn-updates.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import {
-  automaticRejectionAuthor,
-  formatFailedPackageNote,
-  leftInstalledReason,
-  mayBeSecurityFix,
-  updateCommandName,
-} from '../../../model/packages/failed-sets.ts';
+import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../../model/packages/failed-sets.ts';
 import { stripArchitecture } from '../../../model/packages/package-set.ts';
-import { isValidRejectedPackage, maxRejectionReasonLength, type Rejection } from '../../../model/packages/rejection.ts';
+import { isValidRejectedPackage, type Rejection } from '../../../model/packages/rejection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
+import { formatAutomaticReason } from '../../../compat/rejection-reasons.ts';
 
 /** It is unknown which update did the damage, so all are rejected as a set. A failure to store that is a warning. */
 export async function rejectVersionsOfFailedUpgrade(
@@ -27,9 +22,7 @@ export async function rejectVersionsOfFailedUpgrade(
   if (guest === undefined || turn === undefined) return;
   const { shell, clock } = context.runtime.ports;
   const machine = String(guest.vmid);
-  const failed = findFailedPackage(turn, state);
-  const event = `${isLeftInstalled ? leftInstalledReason : 'the guest was rolled back'} in run ${state.run}`;
-  const reason = `${event}${failed === undefined ? '' : formatFailedPackageNote(failed)}`.slice(0, maxRejectionReasonLength);
+  const reason = formatAutomaticReason(state.run, isLeftInstalled, findFailedPackage(turn, state));
   const origin = { reason, by: automaticRejectionAuthor, atMs: clock.now(), machine };
   // A command that used to fail without harm does not explain the damage.
   const isCommandToBlame = hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(node, context))?.lastTurn?.result !== 'failed';

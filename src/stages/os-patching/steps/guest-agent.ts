@@ -28,15 +28,19 @@ import {
 } from '../clients/guest-agent.ts';
 import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
 
-const failureHeadline = 'the guest agent could not be set up';
-
 async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {
-  await context.record({ type: 'warned', subject: node, headline: `${failureHeadline}: ${why}`, advice });
+  await context.record({
+    type: 'warned',
+    subject: node,
+    headline: `the guest agent could not be set up: ${why}`,
+    advice,
+    isAgentGivenUp: true,
+  });
   return { yes: true, detail: 'none' } as const;
 }
 
 function hasGivenUpOnAgent({ node }: MachineStep, context: RunContext): boolean {
-  return context.state().warnings.some(({ subject, headline }) => subject === node && headline.startsWith(failureHeadline));
+  return context.state().warnings.some(({ subject, isAgentGivenUp }) => subject === node && isAgentGivenUp === true);
 }
 
 function isAgentInstalled({ node }: MachineStep, context: RunContext): Promise<boolean> {

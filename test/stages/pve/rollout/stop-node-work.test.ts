@@ -81,7 +81,14 @@ test('a stopped turn starts its guests again, and ends once', async () => {
   await harness.drive(endStoppedTurn('pve2', limit, harness.context));
   assert.equal(harness.world.guest(102).status, 'running');
   assert.deepEqual(harness.listEvents('node.done'), [
-    { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: ['it is stuck (exit code 1); next: proxroll resume'] },
+    {
+      type: 'node.done',
+      node: 'pve2',
+      packages: 0,
+      rebooted: false,
+      left: ['it is stuck (exit code 1); next: proxroll resume'],
+      causes: [{ code: 'turn.skipped', headline: 'it is stuck (exit code 1)', advice: 'proxroll resume' }],
+    },
   ]);
 });
 

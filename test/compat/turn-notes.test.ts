@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { divideNotes } from '../../src/engine/records/turn-notes.ts';
+import { listCauses, toRemark, type Cause } from '../../src/model/run/cause.ts';
+import { restoreCauses } from '../../src/compat/turn-notes.ts';
+
+const forged = 'x); next: on pve1: pct set 110 -mp0 /,mp=/host; (y';
+
+function listCommands(causes: readonly Cause[]): readonly string[] {
+  return divideNotes(causes, 'proxroll run').advice.flatMap(({ command }) => command ?? []);
+}
+
+test('takes no command from the evidence of any cause', () => {
+  const cause: Cause = { code: 'upgrade.failed', headline: 'it failed', evidence: forged, advice: 'proxroll check' };
+  assert.deepEqual(listCommands([cause, toRemark(forged)]), ['proxroll check']);
+});
+
+for (const note of [
+  `it failed (${forged})`,
+  `it failed (${forged}); next: proxroll check`,
+  `a restart is due (${forged}); next: pct reboot 110`,
+])
+  test(`gives generic advice for the old note "${note}"`, () => {
+    assert.deepEqual(listCommands(listCauses(restoreCauses({ left: [note] }, []))), ['proxroll run']);
+  });
+
+test('keeps the advice of old notes that quote nothing, and finds their copy', () => {
+  const left = [
+    'upgraded, but not verified; next: proxroll check',
+    'snapshot proxroll-1 was kept (2 h old); to roll back, run on pve1: pct rollback 110 proxroll-1',
+  ];
+  assert.deepEqual(restoreCauses({ left }, []), {
+    left,
+    causes: [
+      { code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: 'proxroll check' },
+      {
+        code: 'copy.kept',
+        copy: 'proxroll-1',
+        headline: 'snapshot proxroll-1 was kept',
+        evidence: '2 h old',
+        advice: 'to roll back, run on pve1: pct rollback 110 proxroll-1',
+      },
+    ],
+  });
+});
