@@ -34,6 +34,7 @@ import { readTimeline } from '../journal/timeline.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
 import { postponeIfHarmless } from './postpone-run.ts';
+import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -193,7 +194,7 @@ export const completeCancellationAdvice = 'to complete the cancellation, run: pr
 function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): string {
   if (context.stop.aborted) return completeCancellationAdvice;
   const needsRepair = code !== 'asked' && code !== 'window.closed';
-  const advice = needsRepair ? reason.advice.replace(/proxroll (resume|undrain).*$/, 'proxroll status') : 'proxroll status';
+  const advice = needsRepair ? endAtRetryCommand(reason.advice, 'proxroll status') : 'proxroll status';
   return `the run is being cancelled; afterwards: ${advice}`;
 }
 
@@ -213,8 +214,9 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   await context.record({
     type: 'run.paused',
     code: pause.code,
-    ...withUndrainAdvice(pause.reason, context.state()),
-    ...((await isCancelRequested()) ? { advice: getAdviceDuringCancellation(pause, context) } : {}),
+    ...((await isCancelRequested())
+      ? withAdvice(pause.reason, getAdviceDuringCancellation(pause, context))
+      : withUndrainAdvice(pause.reason, context.state())),
     ...omitUndefined({
       step: inFlight?.step.id,
       by: pause.code === 'asked' ? await readPauseOrCancelRequestUser(context.runtime.ports.store) : undefined,

@@ -7,6 +7,7 @@ import { readCancelRequest } from './control-requests.ts';
 import { completeCancellationAdvice, type RunExecutionResult } from './execute-run.ts';
 import { withOwnKernelAdvice } from './own-kernel-advice.ts';
 import { withUndrainAdvice } from './undrain-request.ts';
+import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
 
 /** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
 export async function pauseWithoutClusterLock(
@@ -15,12 +16,13 @@ export async function pauseWithoutClusterLock(
   store: StateStore,
 ): Promise<RunExecutionResult> {
   const isCancelling = (await readCancelRequest(store)) !== undefined;
-  const cancelAdvice = code === 'asked' ? completeCancellationAdvice : reason.advice.replace(/proxroll resume$/, 'proxroll cancel');
+  const cancelAdvice =
+    code === 'asked' || code === 'window.closed' ? completeCancellationAdvice : endAtRetryCommand(reason.advice, 'proxroll cancel');
   await journal.record({
     type: 'run.paused',
     code,
     ...(isCancelling
-      ? { ...reason, advice: cancelAdvice }
+      ? withAdvice(reason, cancelAdvice)
       : withUndrainAdvice(
           code === 'asked' || code === 'window.closed' ? reason : withOwnKernelAdvice(reason, journal.state),
           journal.state,

@@ -10,6 +10,7 @@ import { isRunUnattended, type RunState } from '../journal/run-state.ts';
 import type { RunContext } from '../run-context.ts';
 import { createNextWindowPause, getConfiguredWindowStatus } from '../safety/time-left.ts';
 import { hasHookRefused } from '../../model/run/hook.ts';
+import { replaceRetryCommand } from '../../model/run/retry-advice.ts';
 
 /** @returns The pause that applies, or the postponement that has been journaled. */
 export async function postponeIfHarmless(pause: PauseError, context: RunContext): Promise<PauseError | Postponement> {
@@ -55,5 +56,5 @@ function adviseNewRun({ code, reason }: PauseError, state: RunState): string {
   const run = `proxroll ${formatCommandWithScope('run', state)}`;
   if (code === 'plan.moved') return `review the new plan: proxroll ${formatCommandWithScope('plan', state)}`;
   if (code === 'run.deadline') return `raise deadlines.run; to patch the remaining machines now: ${run}`;
-  return reason.advice.replaceAll('proxroll resume', run);
+  return replaceRetryCommand(reason.advice, run);
 }

@@ -24,6 +24,7 @@ import { delayDisruptiveDrain, drainRetryDelayMs } from '../guest-decisions/drai
 import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
 import { hasRestartedGuestsInTurn } from '../../../engine/journal/work-due.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
+import { replaceRetryCommand } from '../../../model/run/retry-advice.ts';
 
 /** These obstacles, unlike trouble with HA or the network, say nothing about the next node. */
 const obstaclesOfOneNode: readonly PauseCode[] = ['hook.failed', 'trial.failed', 'reboot.unsafe'];
@@ -73,7 +74,7 @@ function findLimitForObstacle(error: PauseError, node: string, context: RunConte
     skips: isUpgraded(node, context) || (refused.length > 0 && !isLimited) ? 'reboot' : 'node',
     headline,
     evidence,
-    advice: advice.replaceAll('proxroll resume', `proxroll run${formatNodeRetryOption(node, run.schedule)}`),
+    advice: replaceRetryCommand(advice, `proxroll run${formatNodeRetryOption(node, run.schedule)}`),
     // The next drain begins with a guest that was stuck, and so asks its hook before it restarts any other.
     ...(hasRestartedGuestsInTurn(run) ? (refused.length > 0 ? { stuckGuests: refused } : { isLasting: true }) : {}),
   };
