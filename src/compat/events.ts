@@ -1,10 +1,13 @@
 import type { RunEvent, RunEventPayload } from '../model/run/event.ts';
 import { restoreCauses, restoreWaveCauses } from './turn-notes.ts';
 import { restoreNextWindow } from './window-pauses.ts';
+import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
 
 /** Adds the fields that an earlier release has stored only as part of a sentence. */
 export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload<'warned'>[]): RunEvent {
-  if (event.type === 'node.done') return restoreCauses(event, warnings);
+  if (event.type === 'plan.made') return { ...event, plan: markUpToDateSkips(event.plan) };
+  if (event.type === 'node.done')
+    return restoreCauses(event.left.some(isOldUpToDateReason) ? { ...event, upToDate: true } : event, warnings);
   if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };
   if (event.type === 'run.abandoned' && event.unfinished !== undefined)
     return { ...event, unfinished: event.unfinished.map((machine) => restoreCauses(machine, warnings)) };

@@ -205,7 +205,7 @@ test('plan prints its digest only when the plan can be run', async () => {
   assert.deepEqual(others, { digest, blocked: false, findings: [], interruptions });
   const { nodePlans: _nodePlans, skippedMachines, ...released } = printed;
   assert.deepEqual(released, JSON.parse(JSON.stringify(toStored(plan, planLayout))));
-  assert.deepEqual(skippedMachines, [{ subject: 'pve3', reason: 'nothing pending, no reboot due' }]);
+  assert.deepEqual(skippedMachines, [{ subject: 'pve3', reason: 'nothing pending, no reboot due', upToDate: true }]);
 });
 
 test('plan diff lists the differences per node between stored, file and fresh plans', async () => {

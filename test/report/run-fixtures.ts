@@ -87,7 +87,7 @@ export function track(node: string, more: Partial<NodePlan> = {}): NodePlan {
 export const plan: Plan = {
   takenAtMs: beganAtMs,
   nodePlans: [track('pve2', { guests: moving }), track('pve1', { note: 'last, because proxroll runs here' })],
-  skippedMachines: [{ subject: 'pve3', why: 'nothing pending, no reboot due' }],
+  skippedMachines: [{ subject: 'pve3', why: 'nothing pending, no reboot due', upToDate: true }],
 };
 
 export const began: TimedEvent = [

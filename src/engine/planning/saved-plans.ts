@@ -11,6 +11,7 @@ import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../journal/counter.ts';
 import { buildRunCliArguments, type RunRequest } from '../lifecycle/run-request.ts';
 import { listApprovedDigests } from './approval-file.ts';
+import { markUpToDateSkips } from '../../compat/up-to-date.ts';
 
 const maxSavedPlans = 50;
 
@@ -88,7 +89,8 @@ async function readPlan(
   const text = await store.read(getPlanPath(name));
   if (text === undefined) return undefined;
   const stored = fromStored(JSON.parse(text), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
-  const { findings, ...plan } = maskOldDocument(stored, text);
+  const { findings, ...masked } = maskOldDocument(stored, text);
+  const plan = markUpToDateSkips(masked);
   return findings === undefined ? { plan } : { plan, findings };
 }
 

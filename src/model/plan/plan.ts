@@ -246,14 +246,9 @@ export const nodeUpToDateReason = 'nothing pending, no reboot due';
 export const noUpdatesSkipReason = { why: nodeUpToDateReason, upToDate: true } as const;
 export const certificateNotDueReason = { why: 'valid for long enough', upToDate: true } as const;
 
-/**
- * Plans and journals saved by 0.3.0 and earlier have no `upToDate` field. They mark an up-to-date machine with one of these skip reasons.
- */
-const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
-
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
-export function isSkippedAsUpToDate({ why, upToDate }: SkipReason): boolean {
-  return upToDate ?? legacyUpToDateReasons.includes(why);
+export function isSkippedAsUpToDate({ upToDate }: SkipReason): boolean {
+  return upToDate === true;
 }
 
 /** Returns the reason for skipping a machine on which the run would install nothing. A machine with skipped updates is not up to date. */

@@ -11,7 +11,7 @@ import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
 import type { GuestHealthBaseline, ServedResources, HealthProblem } from './health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason, Postponement } from './pause.ts';
-import { isSkippedAsUpToDate, type Plan } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { NodeHealthBaseline, Step, StepId } from '../plan/step.ts';
 import type { MachineCveResult } from '../cves/run-results.ts';
 import type { ClockStamp } from '../time/clock-changes.ts';
@@ -449,7 +449,7 @@ export interface JournalEntry {
 
 /** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
 export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
-  return upToDate === true ? [] : left.filter((why) => !isSkippedAsUpToDate({ why }));
+  return upToDate === true ? [] : left;
 }
 
 /** Lists the same work as `listRemainingMachineWork`, as data. */

@@ -29,7 +29,7 @@ test('the time shares add up to the whole run', () => {
 test('lists skipped work with the reason', () => {
   const { nodes, skippedMachines } = report(untilFinished);
   assert.deepEqual(nodes.find((node) => node.node === 'pve1')?.left, ['a reboot is due and was left, because reboot is set to never']);
-  assert.deepEqual(skippedMachines, [{ subject: 'pve3', why: 'nothing pending, no reboot due' }]);
+  assert.deepEqual(skippedMachines, [{ subject: 'pve3', why: 'nothing pending, no reboot due', upToDate: true }]);
 });
 
 test('marks the packages of a node that was not upgraded as planned and does not count them', () => {
@@ -99,7 +99,7 @@ test('does not count a skipped node as done, and gives the reason once', () => {
   const reported: readonly TimedEvent[] = [
     ...untilReboot.slice(0, 2),
     [5, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: ['held by /etc/proxroll/hold'] }],
-    [6, { type: 'node.done', node: 'pve1', packages: 0, rebooted: false, left: ['nothing pending, no reboot due'] }],
+    [6, { type: 'node.done', node: 'pve1', packages: 0, rebooted: false, left: ['nothing pending, no reboot due'], upToDate: true }],
     [7, { type: 'run.finished', patched: [], left: [] }],
   ];
   assert.deepEqual(
@@ -115,7 +115,17 @@ test('does not count a skipped node as done, and gives the reason once', () => {
 
 const nothingPlanned = (why: string): readonly TimedEvent[] => [
   began,
-  [1, { type: 'plan.made', plan: { takenAtMs: at(1), nodePlans: [], skippedMachines: [{ subject: 'pve2', why }] } }],
+  [
+    1,
+    {
+      type: 'plan.made',
+      plan: {
+        takenAtMs: at(1),
+        nodePlans: [],
+        skippedMachines: [{ subject: 'pve2', why, ...(why === nodeUpToDateReason ? { upToDate: true } : {}) }],
+      },
+    },
+  ],
   [2, { type: 'run.finished', patched: [], left: why === nodeUpToDateReason ? [] : [`pve2: ${why}`] }],
 ];
 

@@ -3,7 +3,7 @@ import { listAcceptableFindings } from '../../../gates/acceptance.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 
-export const thenResume = '; then: proxroll resume';
+const thenResume = '; then: proxroll resume';
 
 /** These checks describe the condition of a node, which an update may have caused. */
 const healthChecks: readonly string[] = [
@@ -38,8 +38,17 @@ export function createBlockedPause(blocking: readonly Finding[], shown = blockin
   return new ChecksBlockedError(shown, {
     headline: shown.map(({ headline }) => headline).join('; '),
     evidence: shown.map(({ evidence }) => evidence).join('; '),
-    advice: [...new Set(shown.map(({ advice }) => advice))].join('; ') + (isComplete ? '' : thenResume),
+    advice: `${joinAdvice(shown)}${isComplete ? '' : thenResume}`,
     ...(acceptable.length === 0 ? {} : { acceptable }),
     ...(suspects.length === 0 ? {} : { suspects: [...new Set(suspects)] }),
   });
+}
+
+/** A run that still waits for its blockers to clear does not have to be resumed. */
+export function getAdviceWhileWaiting(pause: PauseError): string {
+  return pause instanceof ChecksBlockedError ? joinAdvice(pause.blockers) : pause.reason.advice;
+}
+
+function joinAdvice(findings: readonly Finding[]): string {
+  return [...new Set(findings.map(({ advice }) => advice))].join('; ');
 }

@@ -21,7 +21,7 @@ import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
 import { findKernelFaultPause, findWorsenedNodePause, listWorsenedNodeFindings, readStoragesOfPatchedNodes } from './patched-nodes.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
-import { createBlockedPause, thenResume } from './blocked-pause.ts';
+import { createBlockedPause, getAdviceWhileWaiting } from './blocked-pause.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -208,7 +208,7 @@ export async function findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, conte
   const { pause } = perRun.otherNodes;
   if (pause === undefined) return undefined;
   const timeoutMs = pause.code === 'check.blocked' ? blockerTimeoutMs : 0;
-  const advice = pause.reason.advice.replace(thenResume, '');
+  const advice = getAdviceWhileWaiting(pause);
   return { kind: 'node', waitingFor: `this problem to clear: ${pause.reason.headline}`, advice, timeoutMs, pause };
 }
 
