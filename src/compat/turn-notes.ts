@@ -18,7 +18,7 @@ const advisedNotes: readonly (readonly [CauseCode, RegExp])[] = [
 ];
 
 const copyNotePatterns: readonly RegExp[] = [
-  /^(?<headline>snapshot (?<copy>[\w-]+) (?:was kept(?: \(from an earlier run\))?|may remain))(?: \((?<evidence>[^()]*)\))?(?:; (?<precondition>a rollback .*))?; (?<advice>(?:to roll back|once|when you) .*)$/,
+  /^(?<headline>snapshot (?<copy>[\w-]+) (?:was kept(?: \(from an earlier run\))?|may remain))(?: \((?<evidence>[^()]*)\))?(?:; (?<precondition>a rollback .*))?; (?<advice>(?:to roll back|once|when you)\b.*)$/,
   /^(?<advice>(?:to delete the snapshot|if that snapshot has left the guest locked): .*delsnapshot \d+ (?<copy>[\w-]+).*)$/,
   /^(?<headline>its backup (?:from before run \S+ )?was kept); (?<advice>to restore it .*?(?:pct restore NEW_VMID|qmrestore) (?<copy>\S+) .*)$/,
   /^(?<headline>its backup (?:from before run \S+ )?is (?<copy>\S+), but .*)$/,
