@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import type { Config } from '../config/schema.ts';
 import { findOwnRestart } from '../model/plan/planned-interruptions.ts';
-import { restoreLegacyRestartCauses } from '../model/plan/possible-restarts.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../model/run/acceptance.ts';
 import { listPlanWidenings, type PlanComparison, type PlanWidening } from './plan-differences.ts';
+import { restoreLegacyRestartCauses } from '../compat/possible-restarts.ts';
 
 /** The fields of a run that say how far it may depart from its plan. */
 export interface PlanBinding {

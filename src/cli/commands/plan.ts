@@ -5,7 +5,7 @@ import { isBlockingFinding } from '../../model/run/finding.ts';
 import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
-import { maskOldDocument } from '../../model/secrets/old-documents.ts';
+import { maskOldDocument } from '../../compat/old-documents.ts';
 import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';

@@ -9,7 +9,7 @@ import { FileTooLargeError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from './run-state.ts';
 import { createJournalReducer, applyJournalEntry } from './run-state-reducer.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { OldDocumentMask } from '../../model/secrets/old-documents.ts';
+import { OldDocumentMask } from '../../compat/old-documents.ts';
 import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
 import { upgradeEvent } from '../../compat/events.ts';

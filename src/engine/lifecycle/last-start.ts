@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import { maskOldDocument } from '../../model/secrets/old-documents.ts';
+import { maskOldDocument } from '../../compat/old-documents.ts';
 import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';

@@ -3,13 +3,13 @@ import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gate
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
-import { restoreLegacyRestartCauses } from '../../model/plan/possible-restarts.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import type { Config } from '../../config/schema.ts';
 import { defaultScheduleName, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
 import { getApprovalPath, readApprovalFile } from './approval-file.ts';
+import { restoreLegacyRestartCauses } from '../../compat/possible-restarts.ts';
 
 export type PlanApproval = ApprovalRecord;
 

@@ -5,7 +5,7 @@ import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
-import { maskOldDocument } from '../../model/secrets/old-documents.ts';
+import { maskOldDocument } from '../../compat/old-documents.ts';
 import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../journal/counter.ts';

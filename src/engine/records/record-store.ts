@@ -18,7 +18,7 @@ import { matchRecordsToCluster } from './match-cluster.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import { readMetricsHistory } from '../journal/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
-import { oldRecordSchema } from './migrate-record.ts';
+import { oldRecordSchema } from '../../compat/migrate-record.ts';
 import { namedGuestSchema } from '../../model/records/named-guests.ts';
 
 /** The web UI may read this folder. */

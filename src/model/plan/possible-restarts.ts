@@ -1,5 +1,4 @@
 /** Describes the restarts that a plan announces as possible, and limits them to those that someone has approved. */
-import { listSecurityFixes } from '../cves/security-fixes.ts';
 import { formatShortList } from '../text/format.ts';
 import type { MachinePlan, Plan, RestartCause } from './plan.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
@@ -44,18 +43,6 @@ export function limitPossibleRestarts(plan: Plan, announced: Plan | undefined): 
   });
 }
 
-/** Release 0.5.0 announced a possible restart only by a note that begins like this. Earlier releases announced none. */
-const legacyAnnouncement = 'is restarted if old code of ';
-
-/** Translates the possible restarts of a plan that release 0.5.0 has saved. */
-export function restoreLegacyRestartCauses(plan: Plan): Plan {
-  return mapMachinePlans(plan, (machinePlan) => {
-    if (machinePlan.note?.startsWith(legacyAnnouncement) !== true) return machinePlan;
-    const packages = listSecurityFixes(machinePlan.set?.changes ?? []).map(({ name }) => name);
-    return { ...machinePlan, restartCauses: [{ kind: 'security-fix', packages }] };
-  });
-}
-
-function mapMachinePlans(plan: Plan, change: (machinePlan: MachinePlan) => MachinePlan): Plan {
+export function mapMachinePlans(plan: Plan, change: (machinePlan: MachinePlan) => MachinePlan): Plan {
   return plan.machines === undefined ? plan : { ...plan, machines: plan.machines.map(change) };
 }

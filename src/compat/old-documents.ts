@@ -2,14 +2,14 @@
  * Releases up to 0.5.0 stored whole commands and checks in plans and journals. This module gives such a document its public form when it is
  * read, so that no view needs to know about them. The files stay as they are, because a journal's lines are chained by their hashes.
  */
-import type { PlannedUpdateCommand } from '../plan/step.ts';
-import { maskPlannedHook } from '../run/hook-secrets.ts';
-import type { PlannedHook } from '../run/hook.ts';
-import { proseFields } from '../run/redact-event.ts';
-import { posixQuoteAll } from '../text/posix-quote.ts';
-import { escapeLikeHtml, redactArguments, type Redact } from '../text/redact.ts';
-import { createArgvMask, createShellCodeMask } from './echoed-arguments.ts';
-import { describeArgv, describeShellCode, describeUrl, hashText, toPublicArgv } from './public-form.ts';
+import type { PlannedUpdateCommand } from '../model/plan/step.ts';
+import { maskPlannedHook } from '../model/run/hook-secrets.ts';
+import type { PlannedHook } from '../model/run/hook.ts';
+import { proseFields } from '../model/run/redact-event.ts';
+import { posixQuoteAll } from '../model/text/posix-quote.ts';
+import { escapeLikeHtml, redactArguments, type Redact } from '../model/text/redact.ts';
+import { createArgvMask, createShellCodeMask } from '../model/secrets/echoed-arguments.ts';
+import { describeArgv, describeShellCode, describeUrl, hashText, toPublicArgv } from '../model/secrets/public-form.ts';
 
 /** Matches the JSON of every document that can be the first to hold a command or a query. */
 const privateTextPattern =

@@ -1,8 +1,8 @@
 /** Converts a machine record of release 0.7.0, which stored the problems themselves and marked the copies that they held. */
 import { z } from 'zod';
-import { guestCopySchema } from '../../model/records/guest-copy.ts';
-import { isWorsening, machineRecordSchema, problemKinds, type MachineRecord } from '../../model/records/machine-record.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { guestCopySchema } from '../model/records/guest-copy.ts';
+import { isWorsening, machineRecordSchema, problemKinds, type MachineRecord } from '../model/records/machine-record.ts';
+import { parseAdviceSteps } from '../model/text/advice-steps.ts';
 
 const optionalText = z.string().optional();
 const repairedRun = z.object({ run: z.string(), title: z.string(), removedByRun: z.array(z.string()).optional() });
