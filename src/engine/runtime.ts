@@ -18,7 +18,7 @@ import type { InspectedSystem } from '../model/plan/planning-record.ts';
 import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext } from './run-context.ts';
-import type { NodeStepHandlers, MachineStepHandler } from './steps/step-handler.ts';
+import type { NodeStepHandlers, MachineStepHandlers } from './steps/step-handler.ts';
 import type { Config } from '../config/sections/top-level.ts';
 import type { Timeline } from '../model/time/age.ts';
 import type { Rollback, RollbackRequest } from '../model/run/rollback.ts';
@@ -172,7 +172,7 @@ export interface Stages {
 export interface MachinePatchStage {
   /** A single word that appears in the stage's step ids and as its heading in the plan. */
   readonly name: string;
-  readonly steps: Readonly<Record<string, MachineStepHandler>>;
+  readonly steps: MachineStepHandlers;
   /** Lists the commands that refresh the machines' package lists before planning. A machine whose refresh fails is skipped. */
   refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachinePackageListRefresh[]>;
   /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */

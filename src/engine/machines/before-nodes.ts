@@ -12,6 +12,7 @@ import { getStepKindWithoutStage } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { evacuationNeedsTargetNode, evacuationRestartsGuest, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
 import type { PlannedMachine, PlannedSkip } from '../runtime.ts';
+import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 
 /**
  * Says how much of a guest's update happens before the nodes are patched.
@@ -133,7 +134,7 @@ function withNote(machinePlan: MachinePlan, note: string | undefined): MachinePl
     : { ...machinePlan, note: machinePlan.note === undefined ? note : `${machinePlan.note}; ${note}` };
 }
 
-function hasStep({ steps }: MachinePlan, name: string): boolean {
+function hasStep({ steps }: MachinePlan, name: MachineStepName): boolean {
   return steps.some(({ kind }) => getStepKindWithoutStage(kind) === name);
 }
 

@@ -21,6 +21,7 @@ import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts
 import { formatCause, listCauses, type Cause } from '../../model/run/cause.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/run/health.ts';
+import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
@@ -136,7 +137,7 @@ function addFailure(record: MachineRecord, state: RunState): MachineRecord {
   if (result === 'failed-unchanged' && (isCutOff || hasDownloadFailed(title, state)))
     return { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'skipped' }) };
   const failed = { ...advised, unfinished: addUnfinishedWork(unfinished, { ...fault, copies, work, result: 'failed' }) };
-  const isSystem = record.guest !== undefined || steps.some(({ step }) => !step.kind.includes(':') || step.kind.startsWith('machines:'));
+  const isSystem = record.guest !== undefined || steps.some(({ step }) => !isMachineStep(step) || getStepStageName(step) === 'machines');
   // The final check also names hooks, which are nothing that could be repaired.
   if (result !== 'damaged' || (!isSystem && steps.length === 0)) return failed;
   // The restart is part of the upgrade, and is still due when the machine is found to work.

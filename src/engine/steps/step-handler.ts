@@ -10,7 +10,7 @@ import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
 import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
-import type { MachineStepName } from '../../model/plan/machine-steps.ts';
+import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
 
 /**
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
@@ -138,11 +138,17 @@ export interface MachineStepHandler extends StepHandler<MachineStep> {
 /** A stage has handlers only for the steps that it plans. Declare them with `satisfies`, which also refuses an unknown name. */
 export type MachineStepHandlers = Readonly<Partial<Record<MachineStepName, MachineStepHandler>>>;
 
-export function createMachineStep(stage: string, machine: string, name: string, { traits }: MachineStepHandler, why: string): MachineStep {
+export function createMachineStep(
+  stage: MachineStageName,
+  machine: string,
+  name: MachineStepName,
+  { traits }: MachineStepHandler,
+  why: string,
+): MachineStep {
   const { awaited, usuallyS } = traits;
   return {
     id: buildMachineStepId(stage, machine, name),
-    kind: `${stage}:${name}` as MachineStep['kind'],
+    kind: `${stage}:${name}`,
     node: machine,
     why,
     awaited,

@@ -15,7 +15,7 @@ import { certificateNotDueReason, type SkipReason } from '../../model/plan/plan.
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep } from '../../engine/steps/step-handler.ts';
+import { createMachineStep, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
 import { buildMachineStepId } from '../../engine/steps/step-ids.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
@@ -45,7 +45,7 @@ const steps = {
   prove: verifyCertificateHandler,
   back: restoreCertificateHandler,
   tidy: deleteUnusedKeysHandler,
-};
+} satisfies MachineStepHandlers;
 
 /** Returns the certificate's title in reports. The prefix distinguishes it from a machine of the same name. */
 function formatCertificateTitle(certificate: string): string {

@@ -12,7 +12,7 @@ import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../..
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage } from '../../engine/runtime.ts';
 import {
@@ -44,7 +44,7 @@ const steps = {
   scrape: verifyPrometheusScrapeHandler,
   'put-back': restoreExporterSettingsHandler,
   'switch-off': disableExporterHandler,
-};
+} satisfies MachineStepHandlers;
 
 interface DiscoveredExporter {
   /**

@@ -31,6 +31,8 @@ import { hasFailedBefore } from '../../gates/failure-limit.ts';
 import { listTurnUpdates } from '../../engine/machines/turn-updates.ts';
 import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
 import { toSkipFields } from '../../model/plan/skip-causes.ts';
+import { getPackageStepName, type PackageStepName } from '../../model/packages/package-manager.ts';
+import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
 
 /**
  * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
@@ -108,9 +110,7 @@ export function listMachineRestartReasons(
   return [...(fresh.length === 0 ? [] : [`new ${fresh.join(', ')}`]), ...due];
 }
 
-type UpgradeWord = 'upgrade' | 'dnf-upgrade' | 'apk-upgrade';
-type StepWord =
-  | UpgradeWord
+type StepWord = PackageStepName<'upgrade'>
   | 'look'
   | 'precheck'
   | 'free-space'
@@ -162,7 +162,7 @@ export interface StageSpecificPatchStepsByPhase {
 }
 
 export interface StageSpecificPatchStep {
-  readonly shortKind: string;
+  readonly shortKind: MachineStepName;
   readonly why: string;
   readonly handler: MachineStepHandler;
   readonly dependants?: readonly StorageDependentGuest[];
@@ -170,7 +170,7 @@ export interface StageSpecificPatchStep {
 
 /** Plans the steps that patch one machine. Returns `undefined` if it has no updates to install, no `update` command and needs no restart. */
 export function planMachinePatching(
-  stage: string,
+  stage: MachineStageName,
   machine: MachineToPatch,
   {
     tool,
@@ -293,7 +293,7 @@ export function planMachinePatching(
       ...(tool === 'other' || isEmptyPackageSet(pending)
         ? []
         : [
-            step(tool === 'apt' ? 'upgrade' : `${tool}-upgrade`, `${pluralize(pending.changes.length, 'package')} pending`, {
+            step(getPackageStepName(tool, 'upgrade'), `${pluralize(pending.changes.length, 'package')} pending`, {
               set: pending,
             }),
           ]),

@@ -11,7 +11,7 @@ import { noUpdatesSkipReason, type SkippedMachine, type MachinePlan, type SkipRe
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../model/plan/step.ts';
 import type { RunContext } from '../../engine/run-context.ts';
-import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
 import { assessDeviceOutage } from './outage-impact.ts';
@@ -24,7 +24,11 @@ import { selectTargets } from '../os-patching/select-targets.ts';
 import type { Cause } from '../../model/run/cause.ts';
 
 const name = 'unifi';
-const steps = { backup: backUpUnifiControllerHandler, calm: waitForIdleNetworkHandler, restart: restartUnifiDeviceHandler };
+const steps = {
+  backup: backUpUnifiControllerHandler,
+  calm: waitForIdleNetworkHandler,
+  restart: restartUnifiDeviceHandler,
+} satisfies MachineStepHandlers;
 
 /**
  * Reads the network topology from a UniFi controller. If the controller cannot be queried, the reason for skipping it is returned instead.

@@ -4,6 +4,7 @@ import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../../src/model/run/event.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { EngineHarness } from '../../engine/harness.ts';
+import type { MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 export const snapshotName = 'proxroll-20260301-0400-0a84';
 
@@ -48,7 +49,7 @@ ${yaml}`);
     return this.harness.world.guest(120);
   }
 
-  buildStep(name: string): MachineStep {
+  buildStep(name: MachineStepName): MachineStep {
     const title = `${this.kind === 'qemu' ? 'vm' : 'ct'} 120 (shop)`;
     return { ...createMachineStep('guests', title, name, handlers.restart, ''), guest: { kind: this.kind, vmid: 120 } };
   }

@@ -31,7 +31,7 @@ export function planExporterUndo(
   if (exporter === undefined || code !== 'rejoin.deadline' || getPreviousSettings(step, context) === undefined) return undefined;
   const isNew = context.state().steps.has(getSiblingStepId(step, 'install'));
   // A new exporter that Prometheus cannot reach still works, so it stays enabled.
-  if (isNew && step.kind.endsWith(':scrape')) return undefined;
+  if (isNew && step.kind === 'exporters:scrape') return undefined;
   const stepWord = isNew ? 'switch-off' : 'put-back';
   const why = isNew ? 'the exporter service keeps crashing' : 'the exporter does not work with its new settings';
   return {

@@ -33,12 +33,14 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { retryAfterLockRefusal } from '../steps/guest-lock.ts';
+import { packageUpgradeStepNames } from '../../../model/packages/package-manager.ts';
+import type { MachineStepName } from '../../../model/plan/machine-steps.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
 
 /** These steps change the guest's software. They are listed in the order in which they run. */
-const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'];
+const upgradeWords: readonly MachineStepName[] = [...packageUpgradeStepNames, 'update-app'];
 
 /**
  * Plans the recovery after patching has failed in a guest that has a snapshot. The plan either rolls the guest back or only deletes the
@@ -59,7 +61,7 @@ export function planGuestRollback(
     guest,
   });
   const drop = buildStep('drop-snapshot', 'the snapshot is no longer needed');
-  const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
+  const getStatus = (word: MachineStepName) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
   const firstStarted = upgradeWords.find((word) => getStatus(word) !== 'waiting');
   const failedWord = getStepKindWithoutStage(step.kind);
   if (upgradeWords.includes(failedWord) && (firstStarted ?? failedWord) === failedWord && untouchedPauseCodes.includes(code))

@@ -12,6 +12,7 @@ import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patchi
 import { buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { GuestTurn, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
 import { formatCause } from '../../../../src/model/run/cause.ts';
+import type { MachineStepName } from '../../../../src/model/plan/machine-steps.ts';
 
 const minuteMs = 60_000;
 const earlierSnapshot = 'proxroll-20260222-0400-1111';
@@ -28,7 +29,7 @@ function decide(turn: GuestTurn, isCausedByUpgrade = true): string {
   return decision.allowed ? 'allowed' : decision.reason;
 }
 
-async function describeSnapshot(turn: GuestTurn, failed = 'prove'): Promise<string> {
+async function describeSnapshot(turn: GuestTurn, failed: MachineStepName = 'prove'): Promise<string> {
   const [step, { context }] = [turn.buildStep(failed), turn.harness];
   await turn.harness.drive(refreshMachineConnectionTarget(step, context));
   return describeKeptGuestSnapshot(step, context).map(formatCause).join('\n');

@@ -5,6 +5,7 @@ import type { PauseCode } from '../../../../src/model/run/pause.ts';
 import { planGuestRollback } from '../../../../src/stages/os-patching/rollback/rollback-steps.ts';
 import { buildPackageSet, buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { GuestTurn, handlers, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
+import type { MachineStepName } from '../../../../src/model/plan/machine-steps.ts';
 
 const rollbackCommand = /qm rollback 120/;
 const fullRollback = ['shut-down', 'roll-back', 'start', 'prove', 'drop-snapshot'];
@@ -15,7 +16,7 @@ async function createWithSnapshot(options?: GuestTurnOptions): Promise<GuestTurn
   return turn;
 }
 
-function plan(turn: GuestTurn, failed: string, code: PauseCode): ReturnType<typeof planGuestRollback> {
+function plan(turn: GuestTurn, failed: MachineStepName, code: PauseCode): ReturnType<typeof planGuestRollback> {
   return planGuestRollback(
     turn.buildStep(failed),
     { code, reason: { headline: '', evidence: '', advice: 'try again' } },
@@ -24,7 +25,12 @@ function plan(turn: GuestTurn, failed: string, code: PauseCode): ReturnType<type
   );
 }
 
-const failures: readonly [done: readonly string[], failed: string, code: PauseCode, steps: readonly string[] | undefined][] = [
+const failures: readonly [
+  done: readonly MachineStepName[],
+  failed: MachineStepName,
+  code: PauseCode,
+  steps: readonly string[] | undefined,
+][] = [
   ...['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'].flatMap((name): typeof failures => [
     [[], name, 'upgrade.failed', fullRollback],
     [[], name, 'plan.moved', ['drop-snapshot']],
