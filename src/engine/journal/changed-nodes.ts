@@ -1,12 +1,14 @@
 /** Reads from a run's state which nodes it has changed, and which of them it has not verified. */
 import { judgeTurn } from '../records/turn-result.ts';
 import { getEffectiveStepStatus, type RunState } from './run-state.ts';
+import { readNodeUpgrade } from './upgrade-progress.ts';
 
-export function listChangedNodes({ steps }: RunState): readonly string[] {
-  const begun = [...steps.values()].filter(
-    (known) => ['upgrade', 'reboot'].includes(known.step.kind) && getEffectiveStepStatus(known) !== 'waiting',
+export function listChangedNodes(state: RunState): readonly string[] {
+  const upgrades = [...state.steps.values(), ...state.droppedSteps].filter(
+    ({ step }) => step.kind === 'upgrade' && readNodeUpgrade(state, step.node) !== 'untouched',
   );
-  return [...new Set(begun.map(({ step }) => step.node))];
+  const reboots = [...state.steps.values()].filter((known) => known.step.kind === 'reboot' && getEffectiveStepStatus(known) !== 'waiting');
+  return [...new Set([...upgrades, ...reboots].map(({ step }) => step.node))];
 }
 
 export function listUnverifiedNodes(state: RunState): readonly string[] {

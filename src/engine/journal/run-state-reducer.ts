@@ -124,6 +124,7 @@ function reduceEvent(
       for (const [id, stepState] of steps) {
         if (stepState.status !== 'in-flight') continue;
         steps.set(id, withFirstStartTime(stepState.held === 'until-resumed' ? { ...stepState, held: undefined } : stepState));
+        if (stepState.held === undefined) updateRunningStep(steps, id, { wasInterrupted: true });
       }
       // A user who resumes a paused run accepts the problems that caused the pause. An interrupted run is resumed automatically, so no
       // problems count as accepted in that case.
@@ -173,7 +174,7 @@ function reduceEvent(
     case 'reboot.announced':
       return { announcedReboot: event.node };
     case 'step.abandoned':
-      if (event.effect === 'none') updateRunningStep(steps, event.step, { held: 'until-resumed' });
+      if (event.effect === 'none') updateRunningStep(steps, event.step, { held: 'until-resumed', wasInterrupted: undefined });
       else if (event.effect === 'went-down') updateRunningStep(steps, event.step, { wentDown: true });
       else updateRunningStep(steps, event.step, { held: undefined, installed: event.installed });
       return {};
@@ -439,7 +440,7 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
 function updateRunningStep(
   steps: Map<StepId, StepState>,
   id: StepId,
-  update: Pick<RunningStep, 'held' | 'hasActed' | 'installed' | 'wentDown'>,
+  update: Pick<RunningStep, 'held' | 'hasActed' | 'wasInterrupted' | 'installed' | 'wentDown'>,
 ): void {
   const stepState = steps.get(id);
   if (stepState?.status === 'in-flight') steps.set(id, { ...stepState, ...update });

@@ -160,6 +160,8 @@ export type StepState =
       readonly held?: 'until-acting' | 'until-resumed' | undefined;
       /** True once the step has journaled `step.acting`. */
       readonly hasActed?: true;
+      /** True if an earlier process may have made a part of the change. Holding the step back later does not undo that. */
+      readonly wasInterrupted?: true | undefined;
       /** The packages that an upgrade had installed when the run gave up on it. */
       readonly installed?: PackageSet;
       /** True for a restart whose guest has gone down and not come back. */

@@ -3,7 +3,6 @@ import type { MachinePlan } from '../../model/plan/plan.ts';
 import { buildNodeStepId, type MachineStep } from '../../model/plan/step.ts';
 import { rebootAlwaysReason } from '../../model/restart-need.ts';
 import { type UnfinishedMachine, listRemainingCauses } from '../../model/run/event.ts';
-import { getInstalledPackages } from '../journal/machine-changes.ts';
 import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
 import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
@@ -11,6 +10,7 @@ import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgrad
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunContext } from '../run-context.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
+import { readNodeUpgrade } from '../journal/upgrade-progress.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
@@ -29,13 +29,14 @@ export async function listUnfinishedMachines(context: RunContext): Promise<reado
 
 function describeInterruptedNode(node: string, state: RunState): readonly Cause[] {
   const { steps, waves } = state;
-  const getStatus = (kind: 'upgrade' | 'reboot' | 'rejoin') => {
+  const getStatus = (kind: 'reboot' | 'rejoin') => {
     const stepState = steps.get(buildNodeStepId(node, kind));
     return stepState && getEffectiveStepStatus(stepState);
   };
   const reboot = getStatus('reboot');
   const runAgain = `proxroll run${formatScheduleOption(state.schedule?.name)}`;
-  if (getStatus('upgrade') === 'in-flight' || getInstalledPackages(node, state).extent === 'part')
+  const upgrade = readNodeUpgrade(state, node);
+  if (upgrade === 'running' || upgrade === 'interrupted')
     return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: `on ${node}: dpkg --audit` }];
   if (reboot === 'in-flight')
     return [{ code: 'turn.interrupted', headline: 'its reboot was not completed', advice: `check the node, then: ${runAgain}` }];
@@ -43,7 +44,7 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
     return getStatus('rejoin') === 'done'
       ? []
       : [{ code: 'turn.interrupted', headline: 'rebooted, but not verified', advice: 'proxroll check' }];
-  if (getStatus('upgrade') !== 'done') return [];
+  if (upgrade === 'untouched') return [];
   // An ordinary run would find no reason to reboot a node that has nothing left to install.
   const isOnlyRequested = state.plan?.nodePlans.some((plan) => plan.node === node && plan.rebootReasons.includes(rebootAlwaysReason));
   if (reboot === 'waiting')

@@ -5,6 +5,7 @@ import { wasRolledBack } from '../journal/machine-changes.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
+import { getUpgradeProgress, readNodeUpgrade } from '../journal/upgrade-progress.ts';
 
 /** Returns `undefined` if the run did not get to the machine. */
 export function judgeTurn(machine: string, state: RunState): TurnResult | undefined {
@@ -21,6 +22,7 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
   }
   if (!hasTurnFailed(turn)) {
     if (listRemainingMachineWork(turn).length === 0) return 'verified';
+    if (turn.stage === undefined && !isVerified && readNodeUpgrade(state, machine) === 'interrupted') return 'damaged';
     return hasChanged || isVerified ? 'work-left' : 'skipped';
   }
   if (!hasChanged) return turn.isCutShort === true || turn.givenUp === true || isVerified ? 'failed-unchanged' : 'skipped';
@@ -29,7 +31,8 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
 }
 
 function hasBegunChange(known: StepState): boolean {
-  return (isUpgradeStep(known.step) || isStepOfKind(known.step, 'restart', 'reboot')) && getEffectiveStepStatus(known) !== 'waiting';
+  if (isUpgradeStep(known.step)) return getUpgradeProgress(known) !== 'untouched';
+  return isStepOfKind(known.step, 'restart', 'reboot') && getEffectiveStepStatus(known) !== 'waiting';
 }
 
 /** A node whose upgrade is complete has come to no harm if the run ends before its reboot. */

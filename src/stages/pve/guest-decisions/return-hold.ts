@@ -11,6 +11,7 @@ import { findNextOfflineMovePhase } from './offline-move.ts';
 import { describeBlockingFailures, listBlockingFailures } from './return-failures.ts';
 import type { AwayGuest } from './return-review.ts';
 import { isBlockedFor, isUp, type Situation } from './situation.ts';
+import { readNodeUpgrade } from '../../../engine/journal/upgrade-progress.ts';
 
 export interface NodeHold {
   readonly node: string;
@@ -37,10 +38,11 @@ export function describeUnfitNode(node: string, known: KnownFacts): string | und
  * Returns whether a rollback has found the node in service, has not begun to change its software, and sees no damage. Its guests are then
  * as safe there as they were before. The run from which a rollback takes over may never have verified the node.
  */
-function isUnharmedByRollback(node: string, { run: { rollback, steps }, cachedCluster, config }: KnownFacts): boolean {
+function isUnharmedByRollback(node: string, { run, cachedCluster, config }: KnownFacts): boolean {
+  const { rollback, steps } = run;
   if (rollback?.node !== node || rollback.inherited !== undefined || rollback.openShutdowns !== undefined) return false;
-  const hasBegun = (kind: 'upgrade' | 'reboot') => (steps.get(buildNodeStepId(node, kind))?.status ?? 'waiting') !== 'waiting';
-  return !hasBegun('upgrade') && !hasBegun('reboot') && !mayBeDamaged(cachedCluster, node, config);
+  const hasRebootBegun = (steps.get(buildNodeStepId(node, 'reboot'))?.status ?? 'waiting') !== 'waiting';
+  return readNodeUpgrade(run, node) === 'untouched' && !hasRebootBegun && !mayBeDamaged(cachedCluster, node, config);
 }
 
 /** The node still runs the version that the rollback rejects. A rollback of another node that takes over has planned with this one in service. */

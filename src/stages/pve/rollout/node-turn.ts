@@ -7,7 +7,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, getPackageSpec, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { type Step, buildNodeStepId } from '../../../model/plan/step.ts';
+import { type Step, buildNodeStepId, type NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { buildNodeHealthBaseline, listGuestsToEvacuate, listNodeOsds } from '../discovery/node-selectors.ts';
 import { planStepsAfterUpgrade, planStepsUpToAndIncludingUpgrade } from '../plan/node-steps.ts';
 import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, scheduleGuestShutdown } from '../plan/guest-shutdown.ts';
@@ -64,6 +64,8 @@ import { isWaveGivenUp, undoDrain, undoRebootPreparation } from './limit-turn.ts
 import { mustShutDownInDrain } from '../steps/first-guests.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import { formatCause, toNoteFields, toRemark, type Cause } from '../../../model/run/cause.ts';
+import { isNodeExcluded } from '../../../config/node-settings.ts';
+import { readNodeUpgrade } from '../../../engine/journal/upgrade-progress.ts';
 
 /**
  * Drains, upgrades and, if necessary, reboots one node.
@@ -277,6 +279,8 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   if (await yieldTurnToBackupJobs(node, context)) return planUpgradeWave(node, context);
   // The time limit and the hold are checked again, because waiting for the checks, for example during a backup, may have taken hours.
   await assertNodeTurnMayBegin(node, context);
+  // Once an upgrade has begun, the node's present state may include its damage.
+  const firstBaseline = readNodeUpgrade(context.state(), node) === 'untouched' ? undefined : findWave(context, `before:${node}`)?.before;
   const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
   const planned =
     skipReason === undefined
@@ -292,6 +296,7 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     if (getNodeOrThrow(cluster, node).host.answered) {
       await recordPartialUpgrade(node, context);
       await reportRejectedPartialInstalls(buildNodeStepId(node, 'upgrade'), context);
+      if (firstBaseline !== undefined && !isNodeExcluded(config, node)) await verifySkippedNode(node, firstBaseline, context);
     }
     await warnOfUnavailableSecurityUpdatesOn(node, planned.reason.leftByApproval ?? [], context);
     const rejected = listRejectedInstallNotes(node, context.state());
@@ -323,12 +328,22 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const stopsEarly = nodePlan.rebootReasons.length > 0 && (await mustShutDownInDrain(node, context));
   const steps = stopsEarly ? first : scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
-  const afterReboot = buildTurnBaseline(nodePlan, cluster, config);
+  const afterReboot = firstBaseline ?? buildTurnBaseline(nodePlan, cluster, config);
   // Only a reboot can bring back what the running kernel may have broken. Until then, the kernel's record keeps that demand.
-  const before = nodePlan.rebootReasons.length > 0 || config.rollback !== undefined ? afterReboot : buildNodeHealthBaseline(node, cluster);
+  const before =
+    nodePlan.rebootReasons.length > 0 || config.rollback !== undefined
+      ? afterReboot
+      : (firstBaseline ?? buildNodeHealthBaseline(node, cluster));
   await probeCanaries(nodePlan, cluster, context);
   const wave: PlannedStepGroup = { wave: `before:${node}`, steps, before };
   return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, afterReboot, cluster, context), recordWave(wave, context));
+}
+
+/** The run must not go on to the next node if an interrupted upgrade has damaged this one, even though it has no more work here. */
+async function verifySkippedNode(node: string, before: NodeHealthBaseline, context: RunContext): Promise<void> {
+  const step: Step = { id: buildNodeStepId(node, 'rejoin'), kind: 'rejoin', node, why: 'its upgrade was interrupted', before };
+  await recordWave({ wave: `again:${node}`, steps: [step] }, context);
+  await executeStep(step, context);
 }
 
 async function planRebootWave(node: string, before: PlannedStepGroup, context: RunContext): Promise<PlannedStepGroup> {
@@ -392,7 +407,7 @@ function isUntouched({ steps }: PlannedStepGroup, context: RunContext): boolean 
   return steps.length > 0 && steps.every(({ id }) => context.state().steps.get(id)?.status === 'waiting');
 }
 
-/** Returns whether the node's upgrade has started. From then on, the node's steps are completed and never planned again. */
+/** Returns whether the current attempt at the node's upgrade has started. */
 function hasUpgradeStarted(before: PlannedStepGroup, context: RunContext): boolean {
   const { steps, waves } = context.state();
   const started = before.steps.some((step) => step.kind === 'upgrade' && steps.get(step.id)?.status !== 'waiting');

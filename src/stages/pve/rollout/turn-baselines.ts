@@ -80,7 +80,11 @@ function omitOpenFaults(baseline: NodeHealthBaseline, verdict: NodeHealthVerdict
   return rollback === undefined ? withoutKernelErrors(baseline, faults) : baseline;
 }
 
-/** @throws PauseError if the node cannot be queried. */
+/**
+ * Journals the baselines that the turn still lacks. It replaces none, so a turn that is planned again keeps those from before its upgrade.
+ *
+ * @throws PauseError if the node cannot be queried.
+ */
 export async function recordTurnBaselines(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
   if (steps.length === 0) return;
   const retry = {

@@ -28,6 +28,7 @@ import {
   type KernelEvent,
 } from '../../../gates/kernel-record.ts';
 import { isKernelAccepted, listKnownProblems, listNodeVerdicts, listOpenAreas } from '../../../gates/open-damage.ts';
+import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -62,7 +63,8 @@ export async function recordNewKernel(
   const { facts } = host;
   const kernel = findNewKernel(facts, stage === 'planned' ? set : emptyPackageSet);
   if (kernel === undefined || !facts.kernel.known || compareVersions(kernel, facts.kernel.value.running) < 0) return;
-  const companions = set.changes.filter(({ name }) => companionPattern.test(name)).map(({ name, to }) => `${name} ${to}`);
+  const { changes } = withAddedPackages(set, node, context.state());
+  const companions = changes.filter(({ name }) => companionPattern.test(name)).map(({ name, to }) => `${name} ${to}`);
   const record = { node, kernel, run: context.state().run, stage, bootId: valueOrDefault(facts.bootId, ''), companions, baseline };
   const { config, ports } = context.runtime;
   const verdicts = listNodeVerdicts(cluster, config);

@@ -35,6 +35,7 @@ import { readRecordedTrials } from '../discovery/update-trials.ts';
 import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kernel-records.ts';
 import { createBlockedPause } from './blocked-pause.ts';
 import { isLasting, toKernelFailure } from '../../../gates/kernel-record.ts';
+import { readNodeUpgrade } from '../../../engine/journal/upgrade-progress.ts';
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;
@@ -72,8 +73,8 @@ function judge(
   more: Pick<NodeHealthQuestion, 'hasStoppedGuests' | 'isRunEnding'> = {},
 ): JudgedNode {
   const state = context.state();
-  const { steps, temporaryChanges, acceptedKernelErrors } = state;
-  const isUnchanged = (name: string) => (steps.get(buildNodeStepId(name, 'upgrade'))?.status ?? 'waiting') === 'waiting';
+  const { temporaryChanges, acceptedKernelErrors } = state;
+  const isUnchanged = (name: string) => readNodeUpgrade(state, name) === 'untouched';
   const verdict = judgeNodeHealth({
     node: patched.node,
     moment: 'same-run',

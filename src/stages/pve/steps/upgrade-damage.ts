@@ -7,6 +7,7 @@ import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { scriptSyntaxErrorQuery, webInterfaceScripts } from '../clients/web-interface.ts';
 import type { StorageStatesByNode } from '../discovery/node-health.ts';
+import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -25,7 +26,7 @@ export interface UpgradeDamage {
 
 function listUpgradedPackages(node: string, context: RunContext): readonly string[] {
   const upgrade = context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.step;
-  return upgrade?.kind === 'upgrade' ? upgrade.set.changes.map(({ name }) => name) : [];
+  return upgrade?.kind === 'upgrade' ? withAddedPackages(upgrade.set, node, context.state()).changes.map(({ name }) => name) : [];
 }
 
 /**
