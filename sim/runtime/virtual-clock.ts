@@ -29,7 +29,7 @@ export const defaultStartMs = Date.UTC(2026, 2, 1, 4);
 
 export class VirtualClock implements Clock, SimTimers {
   readonly startMs: number;
-  /** Called between two events, when no promise can make progress. Invariants are checked here. */
+  /** Called between two events, when no promise can make progress. Only the clock's own test sets it. */
   onIdle: (() => void) | undefined;
   readonly #pace: number | undefined;
   readonly #heap: TimerEntry[] = [];

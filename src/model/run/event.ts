@@ -266,7 +266,7 @@ export type RunEvent =
       readonly ranUpdateCommand?: true;
       /** True if the node could not be drained, so the run skipped it and continued. */
       readonly givenUp?: true;
-      /** True if patching failed. It is only set for machines that are not cluster nodes. */
+      /** True if patching failed. A node has it only if it got a rejected version. */
       readonly failed?: true;
       /** True if a failed step has cut the turn short, so that the machine is not patched, whatever it has installed. */
       readonly isCutShort?: true;
@@ -278,7 +278,7 @@ export type RunEvent =
       readonly faultyPool?: string;
       /** True if the guest's storage had no room for its snapshot. */
       readonly lackedSnapshotSpace?: true;
-      /** True if the guest was left unchanged, because it could not get its backup or its storage had no room. That is a fault, but no failure of its update. */
+      /** True if the machine was left unchanged for lack of a backup or of room, or at the failure limit. Its own update has not failed. */
       readonly isSkippedForFault?: true;
       /** True if the node turned out to be up to date when the run reached it. */
       readonly upToDate?: true;
