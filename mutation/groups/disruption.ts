@@ -45,6 +45,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/guests/file-server-clients.ts',
     'src/stages/pve/discovery/samba-writers.ts',
     'src/stages/pve/steps/first-guests.ts',
+    'src/stages/pve/rollout/failure-response.ts',
     'src/stages/pve/rollout/limit-turn.ts',
     'src/stages/pve/rollout/stop-node-work.ts',
     'src/engine/machines/restart-queue.ts',

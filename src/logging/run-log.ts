@@ -36,6 +36,7 @@ import { formatRollbackTarget } from '../model/run/rollback.ts';
 import { getRunOutcome } from '../engine/journal/outcome.ts';
 import { formatRunScope } from '../model/plan/targets.ts';
 import { describeCopy } from '../model/records/guest-copy.ts';
+import { parseWaveName } from '../engine/journal/turn-waves.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -397,12 +398,16 @@ function describeFailedOperation(operation: GuestOperation | undefined): string 
 }
 
 function formatWaveName(wave: StepGroupId, work: 'upgrade' | 'maintenance' | 'rollback'): string {
-  const node = wave.slice(wave.indexOf(':') + 1);
-  if (wave.startsWith('before:')) return `${node}, before its ${work}`;
-  if (wave.startsWith('after:')) return `${node}, after its ${work}`;
-  if (wave.startsWith('again:')) return `${node}, second attempt`;
-  if (wave.startsWith('undo:')) return `${node}, rolling back`;
-  return wave.startsWith('turn:') ? node : wave;
+  const name = parseWaveName(wave);
+  if (name === undefined) return wave;
+  const suffixes = {
+    before: `, before its ${work}`,
+    after: `, after its ${work}`,
+    again: ', second attempt',
+    undo: ', rolling back',
+    turn: '',
+  };
+  return `${name.machine}${suffixes[name.kind]}`;
 }
 
 /**

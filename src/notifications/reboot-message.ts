@@ -12,6 +12,7 @@ import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts'
 import { getNotificationRunFields, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { readTurn } from '../engine/journal/turn-state.ts';
 
 type Announcement = RunEventPayload<'reboot.announced'>;
 
@@ -64,7 +65,7 @@ function listVersionFacts(
 ): readonly NameValuePair[] {
   // The new versions are known only after the upgrade. The reason for the reboot names the expected kernel.
   if (state.steps.get(buildNodeStepId(node, 'upgrade'))?.status === 'waiting') return [];
-  const before = state.waves.find(({ wave }) => wave === `before:${node}`)?.before;
+  const before = readTurn(state, node).baseline;
   return [
     ...describeVersionChange('Proxmox VE', before?.pveVersion === undefined ? undefined : extractPveVersion(before.pveVersion), release),
     ...describeVersionChange('kernel', before?.kernel, expectedKernel),

@@ -18,6 +18,7 @@ import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.t
 import { acceptMachine } from '../../model/records/machine-record.ts';
 import { markAsPassed } from '../../engine/lifecycle/other-runs.ts';
 import { canBePassed } from '../../engine/schedules/reservations.ts';
+import { hasWave } from '../../engine/journal/turn-waves.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -79,6 +80,6 @@ async function findReasonToKeepPackageLists(store: StateStore, { lock }: Cluster
 function listMachinesWithPlannedLists({ plan, paused, approved, trigger, nodesDone, waves }: RunState): readonly string[] {
   const isConfirmed = approved !== undefined && trigger !== 'timer';
   const nodes = isConfirmed || paused?.code !== 'window.closed' ? (plan?.nodePlans ?? []) : [];
-  const machines = (plan?.machines ?? []).filter(({ node }) => isConfirmed || waves.some(({ wave }) => wave === `turn:${node}`));
+  const machines = (plan?.machines ?? []).filter(({ node }) => isConfirmed || hasWave({ waves }, 'turn', node));
   return [...nodes, ...machines].flatMap(({ node }) => (nodesDone.some((done) => done.node === node) ? [] : node));
 }

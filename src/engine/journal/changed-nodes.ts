@@ -1,11 +1,11 @@
 /** Reads from a run's state which nodes it has changed, and which of them it has not verified. */
 import { judgeTurn } from '../records/turn-result.ts';
 import { getEffectiveStepStatus, type RunState } from './run-state.ts';
-import { readNodeUpgrade } from './upgrade-progress.ts';
+import { readTurn } from './turn-state.ts';
 
 export function listChangedNodes(state: RunState): readonly string[] {
   const upgrades = [...state.steps.values(), ...state.droppedSteps].filter(
-    ({ step }) => step.kind === 'upgrade' && readNodeUpgrade(state, step.node) !== 'untouched',
+    ({ step }) => step.kind === 'upgrade' && readTurn(state, step.node).upgrade !== 'untouched',
   );
   const reboots = [...state.steps.values()].filter((known) => known.step.kind === 'reboot' && getEffectiveStepStatus(known) !== 'waiting');
   return [...new Set([...upgrades, ...reboots].map(({ step }) => step.node))];

@@ -28,6 +28,7 @@ import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';
 import { getBootedKernel, getGuestNotMovedReason, wasNodeSkippedAfterFailedDrain } from '../../compat/event-fields.ts';
+import { parseWaveName } from './turn-waves.ts';
 
 type RunningStep = Extract<StepState, { status: 'in-flight' }>;
 
@@ -151,7 +152,8 @@ function reduceEvent(
       const { type, ...wave } = event;
       const planned = wave.steps.map((step) => toWaitingStep(step, steps.get(step.id)));
       // Once undo steps are planned for a machine, its other unfinished steps are dropped.
-      const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(state, wave.wave.slice('undo:'.length)) : [];
+      const name = parseWaveName(wave.wave);
+      const dropped = name?.kind === 'undo' ? removeUnfinishedSteps(state, name.machine) : [];
       for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
       for (const id of listReplacedStepIds(state, event)) steps.delete(id);
       for (const stepState of planned) steps.set(stepState.step.id, stepState);

@@ -17,6 +17,7 @@ import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/run/health.ts';
+import { findWave } from './turn-waves.ts';
 
 export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {
   readonly causes: readonly Cause[];
@@ -58,7 +59,7 @@ function isHeldUpByReservation(subject: string, { plan, nodesDone }: RunState): 
 function hasTurnLeftFault(turn: MachinePatchOutcome, state: RunState): boolean {
   if (findNodeLimit(state, turn.node) !== undefined) return true;
   // No later run will do this reboot, and nobody has watched this one skip it.
-  const rebootWave = state.waves.find(({ wave }) => wave === `after:${turn.node}`);
+  const rebootWave = findWave(state, 'after', turn.node);
   if (state.trigger === 'timer' && rebootWave?.lacksShutdownPolicy === true) return true;
   return hasTurnFailed(turn) || turn.isSkippedForFault === true || listRemainingWorkNotes(turn.node, state).length > 0;
 }

@@ -4,10 +4,11 @@ import { compareVersions } from '../../model/packages/version.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { PauseReason } from '../../model/run/pause.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { findWave } from '../journal/turn-waves.ts';
 
 export function withOwnKernelAdvice(reason: PauseReason, { node, steps, waves, rollback }: RunState): PauseReason {
   const reboot = steps.get(buildNodeStepId(node, 'reboot'));
-  const before = waves.find(({ wave }) => wave === `before:${node}`)?.before?.kernel;
+  const before = findWave({ waves }, 'before', node)?.before?.kernel;
   const kernel = reboot?.step.kind === 'reboot' && reboot.status !== 'waiting' ? reboot.step.expectedKernel : undefined;
   if (rollback !== undefined || kernel === undefined || before === undefined || compareVersions(kernel, before) <= 0) return reason;
   return {

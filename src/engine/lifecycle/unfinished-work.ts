@@ -10,7 +10,8 @@ import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgrad
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import type { RunContext } from '../run-context.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
-import { readNodeUpgrade } from '../journal/upgrade-progress.ts';
+import { readTurn } from '../journal/turn-state.ts';
+import { hasWave } from '../journal/turn-waves.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
@@ -35,7 +36,7 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
   };
   const reboot = getStatus('reboot');
   const runAgain = `proxroll run${formatScheduleOption(state.schedule?.name)}`;
-  const upgrade = readNodeUpgrade(state, node);
+  const { upgrade } = readTurn(state, node);
   if (upgrade === 'running' || upgrade === 'interrupted')
     return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: `on ${node}: dpkg --audit` }];
   if (reboot === 'in-flight')
@@ -55,7 +56,7 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
         advice: isOnlyRequested === true ? `proxroll run --reboot-only ${node}` : runAgain,
       },
     ];
-  const isVerified = waves.some(({ wave }) => wave === `after:${node}`) && (getStatus('rejoin') ?? 'done') === 'done';
+  const isVerified = hasWave({ waves }, 'after', node) && (getStatus('rejoin') ?? 'done') === 'done';
   return isVerified ? [] : [{ code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: 'proxroll check' }];
 }
 

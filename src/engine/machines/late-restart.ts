@@ -23,6 +23,7 @@ import type { MachinePatchStage } from '../runtime.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Cause } from '../../model/run/cause.ts';
+import { buildWaveName } from '../journal/turn-waves.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
@@ -42,7 +43,11 @@ export async function planRestartAfterUpgrade(
   if (rest.some((step) => isRestartStep(step) && getStepStatus(step, state) === 'waiting')) {
     // Releases up to 0.5.0 added the step without asking the admission gate.
     if (isForbidden || !isRestartAdmitted(node, context) || (await isPlannedRestartDeferred(machinePlan, stage, context)))
-      await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest.filter((step) => !isRestartStep(step)) });
+      await context.record({
+        type: 'steps.planned',
+        wave: buildWaveName('after', node),
+        steps: rest.filter((step) => !isRestartStep(step)),
+      });
     return undefined;
   }
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
@@ -53,7 +58,11 @@ export async function planRestartAfterUpgrade(
   const { reasons, isDeferred } = need;
   if (reasons.length === 0) return need;
   if (!isDeferred && isRestartAdmitted(node, context))
-    await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });
+    await context.record({
+      type: 'steps.planned',
+      wave: buildWaveName('after', node),
+      steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest],
+    });
   return undefined;
 }
 

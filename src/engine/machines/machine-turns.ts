@@ -39,6 +39,7 @@ import { catchTransientError } from '../steps/transient-errors.ts';
 import { assertTurnMayBegin } from '../safety/turn-permission.ts';
 import { prefixCause, toNoteFields, type Cause } from '../../model/run/cause.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { buildWaveName, hasWave, parseWaveName } from '../journal/turn-waves.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -311,11 +312,11 @@ async function skipMachine(
 }
 
 export function hasAnyNodeTurnBegun(context: RunContext): boolean {
-  return context.state().waves.some(({ wave }) => wave.startsWith('before:'));
+  return context.state().waves.some(({ wave }) => parseWaveName(wave)?.kind === 'before');
 }
 
 export function hasTurnBegun(machine: string, context: RunContext): boolean {
-  return context.state().waves.some(({ wave }) => wave === `turn:${machine}`);
+  return hasWave(context.state(), 'turn', machine);
 }
 
 async function runTurn(
@@ -331,7 +332,7 @@ async function runTurn(
   if (!hasTurnBegun(node, context)) {
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
     await assertTurnMayBegin(node, estimateMachineTurn(steps), context);
-    await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
+    await context.record({ type: 'steps.planned', wave: buildWaveName('turn', node), steps });
   }
   await runSteps(getMachinePatchSteps(node, context.state()).upgrade, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
@@ -341,7 +342,8 @@ async function runTurn(
     return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
   const confirmedNeed = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
-  if (wasVerifiedWithoutRestart(node, context.state())) await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: rest });
+  if (wasVerifiedWithoutRestart(node, context.state()))
+    await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps: rest });
   await runSteps(rest, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
   const rebooted = getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
@@ -360,7 +362,7 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
       const pastRestart = await findPastRestart(step, context);
       if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.node);
       const repeated = listStepsToRepeatBefore(step, context);
-      if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: `again:${step.node}`, steps: repeated });
+      if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: buildWaveName('again', step.node), steps: repeated });
       for (const due of [...repeated, step]) {
         const stepContext = mustFinishBeforePause(due, context.state()) ? ignoringPause(context) : context;
         // A node runs one vzdump at a time, and each backup must see the space that the previous one has left.

@@ -35,6 +35,7 @@ import {
   type Cause,
   type CauseCode,
 } from '../../model/run/cause.ts';
+import { buildWaveName, findWave } from '../journal/turn-waves.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
   const { node, stage } = machinePlan;
@@ -124,7 +125,7 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   const { steps, undone } = undo;
   const why: Cause = { code: error.code, headline: reason.headline, evidence: reason.evidence };
   const failed = { why: formatCause(why), undone: formatCause(undone), causes: [why, undone] } as const;
-  await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed });
+  await context.record({ type: 'steps.planned', wave: buildWaveName('undo', step.node), steps, failed });
   await executeUndoSteps(step.node, context);
 }
 
@@ -157,7 +158,7 @@ async function postponeLockedRestart(restart: MachineStep, reason: PauseReason, 
     headline: formatCauseWithoutAdvice(reason),
     advice: 'restart it once the lock has ended',
   });
-  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps });
+  await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps });
   return true;
 }
 
@@ -232,7 +233,7 @@ function describeFailedUndoStep(step: MachineStep, cause: Cause, undone: Cause, 
 }
 
 function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {
-  return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
+  return findWave(context.state(), 'undo', machine);
 }
 
 /** Reverts the temporary changes of the machine itself, and of the guests that were stopped or moved for it. */

@@ -2,6 +2,7 @@
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepKindWithoutStage, findStepDefinition, type MachineStep } from '../../model/plan/step.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { buildWaveName } from '../journal/turn-waves.ts';
 
 export interface MachinePatchSteps {
   /** The steps up to the end of the upgrade. */
@@ -24,13 +25,13 @@ export function insertPrecheckStep({ steps, precheck }: MachinePlan): readonly M
 
 /** Returns the machine's journaled steps, divided at its restart. Both lists are empty until work on the machine has begun. */
 export function getMachinePatchSteps(machine: string, state: Pick<RunState, 'waves'>): MachinePatchSteps {
-  const planned = splitStepsAtRestart(getWaveSteps(`turn:${machine}`, state) ?? []);
-  return { ...planned, rest: getWaveSteps(`after:${machine}`, state) ?? planned.rest };
+  const planned = splitStepsAtRestart(getWaveSteps(buildWaveName('turn', machine), state) ?? []);
+  return { ...planned, rest: getWaveSteps(buildWaveName('after', machine), state) ?? planned.rest };
 }
 
 /** Returns true if the machine's remaining steps were planned again after its upgrade. */
 export function wasMachineReplannedAfterUpgrade(machine: string, state: Pick<RunState, 'waves'>): boolean {
-  return getWaveSteps(`after:${machine}`, state) !== undefined;
+  return getWaveSteps(buildWaveName('after', machine), state) !== undefined;
 }
 
 /**

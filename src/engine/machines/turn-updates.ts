@@ -6,6 +6,7 @@ import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { getSiblingStepId } from '../steps/step-ids.ts';
 import { hasUpdateCommandChangedNothing, hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
+import { findWave } from '../journal/turn-waves.ts';
 
 export function findMachinePlan(machine: string, { plan }: Pick<RunState, 'plan'>): MachinePlan | undefined {
   return plan?.machines?.find(({ node }) => node === machine);
@@ -36,7 +37,7 @@ export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readon
 export function findFailedPackage(turn: MachinePlan, { failedWith, waves }: RunState): string | undefined {
   const [step] = turn.steps;
   if (step === undefined || !failedWith.has(getSiblingStepId(step, 'upgrade'))) return undefined;
-  const output = waves.find(({ wave }) => wave === `undo:${turn.node}`)?.failed?.causes?.[0].evidence ?? '';
+  const output = findWave({ waves }, 'undo', turn.node)?.failed?.causes?.[0].evidence ?? '';
   const names = listTurnUpdates(turn).map(({ name }) => stripArchitecture(name));
   // An error may name the guest, which is often named after one of its packages.
   const words = output.replaceAll(turn.node, '').split(/[\s:,()]+/);

@@ -5,14 +5,15 @@ import { wasRolledBack } from '../journal/machine-changes.ts';
 import { hasTurnFailed, isUnhealthyAtEnd } from '../journal/outcome.ts';
 import { getEffectiveStepStatus, type RunState, type StepState } from '../journal/run-state.ts';
 import { isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
-import { getUpgradeProgress, readNodeUpgrade } from '../journal/upgrade-progress.ts';
+import { getUpgradeProgress, readTurn } from '../journal/turn-state.ts';
+import { findWave } from '../journal/turn-waves.ts';
 
 /** Returns `undefined` if the run did not get to the machine. */
 export function judgeTurn(machine: string, state: RunState): TurnResult | undefined {
   if (isUnhealthyAtEnd(machine, state)) return 'damaged';
   const turn = state.nodesDone.find(({ node }) => node === machine);
   const steps = [...state.steps.values(), ...state.droppedSteps].filter(({ step }) => step.node === machine);
-  const undo = state.waves.find(({ wave }) => wave === `undo:${machine}`)?.steps;
+  const undo = findWave(state, 'undo', machine)?.steps;
   // An undo only drops the snapshot if the upgrade has failed before it installed anything.
   const hasChanged = undo === undefined ? steps.some(hasBegunChange) : undo.some((step) => !isStepOfKind(step, 'drop-snapshot'));
   const isVerified = steps.some(({ step, status }) => status === 'done' && isStepOfKind(step, 'prove', 'rejoin'));
@@ -22,7 +23,7 @@ export function judgeTurn(machine: string, state: RunState): TurnResult | undefi
   }
   if (!hasTurnFailed(turn)) {
     if (listRemainingMachineWork(turn).length === 0) return 'verified';
-    if (turn.stage === undefined && !isVerified && readNodeUpgrade(state, machine) === 'interrupted') return 'damaged';
+    if (turn.stage === undefined && !isVerified && readTurn(state, machine).upgrade === 'interrupted') return 'damaged';
     return hasChanged || isVerified ? 'work-left' : 'skipped';
   }
   if (!hasChanged) return turn.isCutShort === true || turn.givenUp === true || isVerified ? 'failed-unchanged' : 'skipped';

@@ -9,6 +9,7 @@ import type { MachinePatchStage, RecoveryProbeTarget } from '../runtime.ts';
 import { replaceEditedChecks } from './configured-checks.ts';
 import { compareWithBaseline, omitProbesInsideWithdrawnGuest } from './health-probes.ts';
 import { isGuestGoneAfterPause } from '../machines/deleted-guests.ts';
+import { hasWave } from '../journal/turn-waves.ts';
 
 /** Lists the baselines of the guests that were restarted, the machines that were patched successfully, and the nodes that serve storage. */
 export function listRunBaselines(context: RunContext): readonly MachineBaseline[] {
@@ -78,5 +79,5 @@ export function buildRecoveryTargets(
 /** If a guest was upgraded before its node restarted it, damage inside it is a failure of its own update, which does not hold up the nodes. */
 export function isAwaitingOwnVerification(title: string, context: RunContext): boolean {
   const { waves, nodesDone } = context.state();
-  return waves.some(({ wave }) => wave === `turn:${title}`) && nodesDone.every(({ node }) => node !== title);
+  return hasWave({ waves }, 'turn', title) && nodesDone.every(({ node }) => node !== title);
 }

@@ -14,6 +14,7 @@ import { readApprovalFile } from '../planning/approval-file.ts';
 import { getConfiguredWindowStatus } from '../safety/time-left.ts';
 import { findReservation, holdsUpSchedule } from './reservations.ts';
 import type { WorkState } from './work-state.ts';
+import { hasWave } from '../journal/turn-waves.ts';
 
 const inProgress: WorkState = { kind: 'in-progress' };
 
@@ -57,9 +58,7 @@ function decideWork(paused: RunState, retry: RunState | undefined, { name, confi
 }
 
 function hasWaitingMachines({ plan, waves, nodesDone }: RunState): boolean {
-  return (plan?.machines ?? []).some(
-    ({ node }) => waves.every(({ wave }) => wave !== `turn:${node}`) && nodesDone.every((turn) => turn.node !== node),
-  );
+  return (plan?.machines ?? []).some(({ node }) => !hasWave({ waves }, 'turn', node) && nodesDone.every((turn) => turn.node !== node));
 }
 
 /** What is reserved stays the paused run's work. */

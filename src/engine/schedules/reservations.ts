@@ -7,6 +7,7 @@ import { getScheduleName } from '../../model/run/run-schedule.ts';
 import { listChangedNodes, listUnverifiedNodes } from '../journal/changed-nodes.ts';
 import { includesWindowWait, listActiveGuestMoves, type RunState } from '../journal/run-state.ts';
 import { describePausedRun } from './holding-run.ts';
+import { hasWave } from '../journal/turn-waves.ts';
 
 /** Returns `undefined` unless the run is paused. Any other unfinished run must continue before another one does anything. */
 export function findReservation(state: RunState): Reservation | undefined {
@@ -23,7 +24,7 @@ export function findReservation(state: RunState): Reservation | undefined {
     unverifiedNodes: listUnverifiedNodes(state),
     openTurns: (plan?.machines ?? [])
       .map(({ node }) => node)
-      .filter((title) => waves.some(({ wave }) => wave === `turn:${title}`) && nodesDone.every(({ node }) => node !== title)),
+      .filter((title) => hasWave({ waves }, 'turn', title) && nodesDone.every(({ node }) => node !== title)),
     movingVmids: listActiveGuestMoves(state).map(({ vmid }) => vmid),
     temporaryChanges: state.temporaryChanges,
   });

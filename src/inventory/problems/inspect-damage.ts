@@ -24,6 +24,7 @@ import { stableForMs } from '../../stages/os-patching/verification/settling.ts';
 import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verification/verdict.ts';
 import { listHaRecoveryProblems } from '../../stages/pve/steps/recovery-checks.ts';
 import { checkWebInterface } from '../../stages/pve/steps/upgrade-damage.ts';
+import { readTurn } from '../../engine/journal/turn-state.ts';
 
 export interface DamageInspection {
   /** The machine is repaired if this is empty. */
@@ -40,7 +41,7 @@ export async function listNodeRegressions(node: NodeFacts, wasVerifiedSince: boo
   const { dpkgAudit, kernel } = host.facts;
   if (!dpkgAudit.known) return [dpkgAudit.why];
   if (!kernel.known) return [kernel.why];
-  const baseline = context.state().waves.find(({ wave }) => wave === `before:${name}`)?.before;
+  const baseline = readTurn(context.state(), name).baseline;
   const record = { kernel: kernel.value.running, ...omitUndefined({ baseline }) };
   const { problems, warnings } = judgeNodeByRecord(node, record, context.getClusterState(), context.runtime.config);
   const open = [...problems, ...warnings.filter(({ area }) => area === 'unit')].filter(

@@ -11,6 +11,7 @@ import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { getInstalledPackages, listRebootedMachines } from '../../engine/journal/machine-changes.ts';
+import { readTurn } from '../../engine/journal/turn-state.ts';
 
 /** Records what one run changed on one node. */
 export interface NodePatchRecord {
@@ -42,7 +43,7 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
   const set = upgrade?.status === 'done' && upgrade.step.kind === 'upgrade' ? getInstalledPackages(node, state).set : undefined;
   const last = set === undefined ? reboot : upgrade;
   if (last?.status !== 'done') return undefined;
-  const before = state.waves.find(({ wave }) => wave === `before:${node}`)?.before;
+  const before = readTurn(state, node).baseline;
   return {
     run: state.run,
     atMs: last.endedAtMs,

@@ -36,6 +36,7 @@ import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/j
 import type { NamedMachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import type { RunTargets } from '../../model/plan/targets.ts';
 import { getInstalledPackages, hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
+import { readTurn } from '../../engine/journal/turn-state.ts';
 
 export interface RunReport extends RunAudit {
   /** The format version is incremented when the meaning of a field changes. */
@@ -253,7 +254,7 @@ function buildNodeReport(
   const planned: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
   const set = isInstalled ? installed.set : planned;
   const restart = spans.filter((span) => span.kind === 'reboot' && span.untouched !== true).at(-1);
-  const before = state.waves.find((wave) => wave.wave === `before:${node}`)?.before;
+  const before = readTurn(state, node).baseline;
   return {
     node,
     ...omitUndefined({ stage: row.stage, plannedWork: row.plannedWork, failed: row.done?.failed }),

@@ -19,6 +19,7 @@ import { findNodeAwaitedForRestart } from '../../engine/journal/skipped-machines
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { getTurnOutcome, hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../../engine/journal/outcome.ts';
 import type { MachineOutcome, NamedMachineOutcome } from '../../model/run/outcome.ts';
+import { buildWaveName, findWave, parseWaveName } from '../../engine/journal/turn-waves.ts';
 
 export interface MachineStatusRow {
   readonly node: string;
@@ -175,9 +176,9 @@ function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefi
 
 /** Lists the steps that have been scheduled for a machine so far, followed by the remaining steps of its plan. */
 function listTurnSteps(state: RunState, node: string): readonly Step[] {
-  const [before, after, turn, undo] = ['before', 'after', 'turn', 'undo'].map((kind) => `${kind}:${node}`);
+  const [before, after, turn, undo] = (['before', 'after', 'turn', 'undo'] as const).map((kind) => buildWaveName(kind, node));
   const rollback = state.waves.find(({ wave }) => wave === undo);
-  if (rollback !== undefined) return [...listStepsBeforeRollback(rollback, state), ...rollback.steps];
+  if (rollback !== undefined) return [...listStepsBeforeRollback(node, rollback, state), ...rollback.steps];
   const waves = state.waves.filter(({ wave }) => wave === before || wave === after || wave === turn);
   const scheduled = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
   // Once the steps that follow the upgrade have been scheduled (the `after:` group), the scheduled steps are complete and the plan is not
@@ -204,14 +205,17 @@ function listCephRestartSteps({ nodesDone }: RunState, node: string, overview: S
 }
 
 /** Lists the steps that were finished before the machine's rollback began. */
-function listStepsBeforeRollback({ wave, steps }: PlannedStepGroup, { waves, steps: done }: RunState): readonly Step[] {
-  const turn = waves.find((planned) => planned.wave === wave.replace('undo:', 'turn:'))?.steps ?? [];
+function listStepsBeforeRollback(node: string, { steps }: PlannedStepGroup, { waves, steps: done }: RunState): readonly Step[] {
+  const turn = findWave({ waves }, 'turn', node)?.steps ?? [];
   return turn.filter(({ id }) => done.get(id)?.status === 'done' && !steps.some((step) => step.id === id));
 }
 
 function listTurnStepIds({ waves }: RunState): ReadonlySet<string> {
   const ids = new Set<string>();
-  for (const { wave, steps } of waves) if (/^(before|after|turn|undo):/.test(wave)) for (const { id } of steps) ids.add(id);
+  for (const { wave, steps } of waves) {
+    const kind = parseWaveName(wave)?.kind;
+    if (kind !== undefined && kind !== 'again') for (const { id } of steps) ids.add(id);
+  }
   return ids;
 }
 

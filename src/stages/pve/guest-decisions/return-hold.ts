@@ -11,7 +11,7 @@ import { findNextOfflineMovePhase } from './offline-move.ts';
 import { describeBlockingFailures, listBlockingFailures } from './return-failures.ts';
 import type { AwayGuest } from './return-review.ts';
 import { isBlockedFor, isUp, type Situation } from './situation.ts';
-import { readNodeUpgrade } from '../../../engine/journal/upgrade-progress.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
 
 export interface NodeHold {
   readonly node: string;
@@ -42,7 +42,7 @@ function isUnharmedByRollback(node: string, { run, cachedCluster, config }: Know
   const { rollback, steps } = run;
   if (rollback?.node !== node || rollback.inherited !== undefined || rollback.openShutdowns !== undefined) return false;
   const hasRebootBegun = (steps.get(buildNodeStepId(node, 'reboot'))?.status ?? 'waiting') !== 'waiting';
-  return readNodeUpgrade(run, node) === 'untouched' && !hasRebootBegun && !mayBeDamaged(cachedCluster, node, config);
+  return readTurn(run, node).upgrade === 'untouched' && !hasRebootBegun && !mayBeDamaged(cachedCluster, node, config);
 }
 
 /** The node still runs the version that the rollback rejects. A rollback of another node that takes over has planned with this one in service. */

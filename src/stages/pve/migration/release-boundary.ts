@@ -16,6 +16,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
+import { findWave } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Refuses to start HA maintenance if the HA manager could then send a guest to an older release. The checks report this too, but a resumed
@@ -75,7 +76,7 @@ export function mayFailbackCrossReleases(node: string, context: RunContext): boo
 function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: boolean): NodeInMaintenance | undefined {
   const { temporaryChanges, waves, manualNode } = context.state();
   if (!temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
-  const version = waves.find(({ wave }) => wave === `before:${node}`)?.before?.pveVersion;
+  const version = findWave({ waves }, 'before', node)?.before?.pveVersion;
   return {
     node,
     isRequestQueued,

@@ -38,6 +38,7 @@ import { chooseKernelRollback, type KernelRollbackFacts } from './choose-kernel.
 import { choosePackageRollback, listSiblings } from './choose-packages.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
 import { listNodesWithout, withNodeSettings } from '../../../config/node-settings.ts';
+import { findWave } from '../../../engine/journal/turn-waves.ts';
 
 /** Returns the rollback, or the blocking finding that says why there can be none. */
 export async function resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding> {
@@ -210,12 +211,12 @@ async function readNodeHistory(store: StateStore, node: string, isInMaintenance:
     if (stored.readable && (!isRunOver(state) || (index === 0 && keepsNodeOutOfService))) replaced ??= state;
     if (state.rollback !== undefined) continue;
     ranBefore.push(...[findBaseline(state, node)?.kernel ?? []].flat());
-    const steps = state.waves.find(({ wave }) => wave === `before:${node}`)?.steps ?? [];
+    const steps = findWave(state, 'before', node)?.steps ?? [];
     upgrades.push(...steps.flatMap((step) => (step.kind === 'upgrade' ? [step.set.changes] : [])));
   }
   return { ranBefore, upgrades, ...omitUndefined({ replaced }) };
 }
 
 function findBaseline({ waves }: RunState, node: string): NodeHealthBaseline | undefined {
-  return waves.find(({ wave }) => wave === `before:${node}`)?.before;
+  return findWave({ waves }, 'before', node)?.before;
 }

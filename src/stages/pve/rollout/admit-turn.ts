@@ -22,6 +22,7 @@ import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import type { RebootDecision } from '../plan/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';
 import type { Cause } from '../../../model/run/cause.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
@@ -44,7 +45,7 @@ export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, cont
  * @returns False if the run has not begun to upgrade the node.
  */
 async function recordInterruptedUpgrade(node: string, planned: PackageSet, rest: PackageSet, context: RunContext): Promise<boolean> {
-  if (context.state().steps.get(buildNodeStepId(node, 'upgrade'))?.firstAtMs === undefined) return false;
+  if (readTurn(context.state(), node).upgrade === 'untouched') return false;
   const shell = getHostShell(context, node);
   const installed = await runQuery(shell, installedPackagesQuery);
   const listed = planned.changes.filter(

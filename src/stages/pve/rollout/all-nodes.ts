@@ -1,5 +1,4 @@
 /** Patches all nodes one after another, and runs the steps that come before the first node and after the last. */
-import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
@@ -14,13 +13,11 @@ import { buildClusterPlan } from '../plan/plan.ts';
 import { warnOfNodesWithBadVersion } from '../rollback/other-nodes.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { restartOutdatedCephDaemons } from './ceph-restarts.ts';
-import { addRepairProgress } from './repair-turn.ts';
 import { patchSingleNode } from './node-turn.ts';
-import { planLateStartsAtResume, planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
+import { planLateStartsAtResume, planRemainingRevertSteps } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
-import { toPauseReason, getPauseCodeProperties, PauseError } from '../../../model/run/pause.ts';
+import { PauseError } from '../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import {
   planSuspendLoadBalancerSteps,
   planResumeLoadBalancerSteps,
@@ -31,9 +28,6 @@ import {
 import { endTurnDisruptions, getTurnOutcomeForHooks } from '../../../engine/safety/disruptions.ts';
 import { maintainNodeManually } from './manual-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
-import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
-import { blameStoppedStorageProviders, blameUpdates } from '../steps/guest-failure-causes.ts';
 import { forgetFailuresOfRunningGuests } from '../steps/return-records.ts';
 import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
 import { hasFreshPackageLists } from '../../../engine/planning/recent-refreshes.ts';
@@ -41,11 +35,13 @@ import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
 import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../guest-decisions/drain-retry.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
-import { tryLimitTurn } from './limit-turn.ts';
 import { findNodeLimit, type NodeLimit } from '../../../model/run/node-limit.ts';
 import { waitForLateShutdowns } from './late-shutdowns.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
-import { endStoppedTurn, tryStopNodeWork } from './stop-node-work.ts';
+import { endStoppedTurn } from './stop-node-work.ts';
+import { respondToFailure } from './failed-turn.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { hasWave } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -121,16 +117,16 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
 }
 
 async function takeTurn(node: string, context: RunContext, wasPaused: boolean): Promise<void> {
-  const limit = findNodeLimit(context.state(), node);
-  if (limit?.skips === 'all') return endStoppedTurn(node, limit, context);
+  const turn = readTurn(context.state(), node);
+  if (turn.phase === 'stopped') return endStoppedTurn(node, turn.limit, context);
   const before = context.getClusterState();
   try {
     await (node === context.runtime.config.manualNode ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
   } catch (error) {
     await callOffHaMaintenanceBeforeDrain(error, node, context);
-    if ((await tryLimitTurn(error, node, before, context)) || (await tryStopNodeWork(error, node, context)))
-      await takeTurn(node, context, false);
-    else if (!(await tryAbandonNode(error, node, context))) throw await learnFromError(error, node, context);
+    if (!(error instanceof PauseError)) throw error;
+    await respondToFailure(error, node, before, context);
+    await takeTurn(node, context, false);
   }
 }
 
@@ -150,17 +146,10 @@ async function endNodeDisruptions(node: string, context: RunContext): Promise<vo
   if (findNodeLimit(state, node) === undefined || !pending.every((call) => hasHookRefused(call, state.hooks))) throw failure;
 }
 
-/** Records what a pause says about the updates that the run has installed, and adds the suspects and the way back to it. */
-async function learnFromError(error: unknown, node: string, context: RunContext): Promise<unknown> {
-  if (!(error instanceof PauseError)) return error;
-  const explained = await blameStoppedStorageProviders(error, node, context);
-  return explained ?? addRepairProgress(await blameUpdates(error, node, context), context);
-}
-
 /** Lists the nodes that are still to be upgraded. A node that only waits for its reboot keeps the packages that it has. */
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
   const { plan, nodesDone, waves } = context.state();
-  const isUpgraded = (name: string) => nodesDone.some(({ node }) => node === name) || waves.some(({ wave }) => wave === `after:${name}`);
+  const isUpgraded = (name: string) => nodesDone.some(({ node }) => node === name) || hasWave({ waves }, 'after', name);
   return (plan?.nodePlans ?? []).filter(({ node }) => !isUpgraded(node));
 }
 
@@ -176,35 +165,4 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
   for (const step of steps) await executeStep(step, context);
   for (const node of new Set(steps.map((step) => step.node))) await endNodeDisruptions(node, context);
-}
-
-/**
- * Continues without a node that cannot be drained, if `limits.failed_nodes` allows it, and reverts its temporary changes.
- *
- * This is only possible before the node's upgrade has started. A node that is half patched or offline always pauses the run.
- *
- * @returns `false` if the caller must rethrow the error.
- */
-async function tryAbandonNode(error: unknown, node: string, context: RunContext): Promise<boolean> {
-  // Only an error that means the node cannot be drained lets the run continue without it. Any other error may affect the next node too.
-  if (!(error instanceof PauseError) || getPauseCodeProperties(error.code).stuck !== true) return false;
-  const { nodesDone, steps, manualNode, rollback } = context.state();
-  // A drain or rollback that continued without its only node would finish as if it had succeeded.
-  if (node === manualNode || node === rollback?.node) return false;
-  // A run that had finished would never start these guests.
-  if (isAnyConsumerHeld({ run: context.state(), timeline: readTimeline(context), cachedCluster: context.getClusterState() })) return false;
-  const before = nodesDone.filter((done) => done.givenUp).length;
-  // An interrupted upgrade is waiting again while its node is drained a second time.
-  const hasUpgradeStarted = [...steps.values()].some(
-    ({ step, status, firstAtMs }) => step.node === node && step.kind === 'upgrade' && (status !== 'waiting' || firstAtMs !== undefined),
-  );
-  if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
-  const { headline, evidence } = error.reason;
-  const scope = formatNodeRetryOption(node, context.state().schedule);
-  const { advice } = toPauseReason(error.draft, `proxroll run${scope} (this run continues without it)`);
-  await context.record({ type: 'warned', subject: node, headline: `giving up on ${node} for this run: ${headline} (${evidence})`, advice });
-  await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
-  await waitForRestartedGuestsOrPause(node, context);
-  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${headline}`], givenUp: true });
-  return true;
 }

@@ -19,6 +19,7 @@ import { recordPartialUpgrade } from './admit-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { getDrainScope, listHaRestartingUpgrades, type DrainScope } from '../../../model/plan/drain-scope.ts';
+import { buildWaveName } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Repeats the drain before the node's upgrade, or waits for the HA manager if the upgrade restarts its services. Does nothing if the
@@ -127,7 +128,7 @@ function sparesNewlyStartedGuests(upgrade: Step | undefined, { runtime }: RunCon
 }
 
 async function executeRepeatedSteps(node: string, steps: readonly Step[], context: RunContext): Promise<void> {
-  if (steps.length > 0) await context.record({ type: 'steps.planned', wave: `again:${node}`, steps });
+  if (steps.length > 0) await context.record({ type: 'steps.planned', wave: buildWaveName('again', node), steps });
   for (const step of steps) await executeStep(step, context);
 }
 

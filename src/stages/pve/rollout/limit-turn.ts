@@ -2,8 +2,7 @@
  * Lets a run of the timer give up one node's drain, reboot or whole turn instead of pausing. The limit is journaled first. The turn is then
  * undone and planned again, by this process or by a later one.
  */
-import { listMovesOfGuest, type PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
 import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
@@ -12,44 +11,36 @@ import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../../model/run/node-limit.ts';
-import { getPauseCodeProperties, PauseError, toPauseReason, type PauseCode } from '../../../model/run/pause.ts';
+import { getPauseCodeProperties, PauseError, toPauseReason } from '../../../model/run/pause.ts';
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import { findLimitOfNode, listAffectedNodes } from '../checks/node-limits.ts';
 import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
-import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { delayDisruptiveDrain, drainRetryDelayMs } from '../guest-decisions/drain-retry.ts';
-import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
 import { hasRestartedGuestsInTurn } from '../../../engine/journal/work-due.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
 import { replaceRetryCommand } from '../../../model/run/retry-advice.ts';
+import { obstaclesOfOneNode } from './failure-response.ts';
+import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
 
-/** These obstacles, unlike trouble with HA or the network, say nothing about the next node. */
-const obstaclesOfOneNode: readonly PauseCode[] = ['hook.failed', 'trial.failed', 'reboot.unsafe'];
-
-/** Returns true if the turn has got a stricter limit, and may be tried again. */
-export async function tryLimitTurn(error: unknown, node: string, beforeTurn: ClusterState, context: RunContext): Promise<boolean> {
-  if (!(error instanceof PauseError) || context.state().trigger !== 'timer' || !isSafeToGiveUp(node, context)) return false;
-  const limit =
-    error instanceof ChecksBlockedError
-      ? findLimitForChecks(error, node, context)
-      : (findLimitForObstacle(error, node, context) ?? (await findLimitForDrain(error, node, context)));
-  if (limit !== undefined) await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
-  return limit !== undefined;
+/** Returns the limit with which the turn would avoid the obstacle. `decideFailureResponse` says whether it is safe to go on with it. */
+export function findStricterLimit(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
+  if (error instanceof ChecksBlockedError) return findLimitForChecks(error, node, context);
+  return findLimitForObstacle(error, node, context) ?? findLimitForDrain(error, node, context);
 }
 
-/** Neither an upgrade nor a reboot may be under way, and no guest may be waiting for a storage server that could still stop. */
-function isSafeToGiveUp(node: string, context: RunContext): boolean {
-  const run = context.state();
-  const [upgrade, reboot] = (['upgrade', 'reboot'] as const).map((kind) => run.steps.get(buildNodeStepId(node, kind)));
-  const isUntouched = (step: typeof upgrade): boolean => step === undefined || (step.status === 'waiting' && step.firstAtMs === undefined);
-  return (
-    (isUntouched(upgrade) || upgrade?.status === 'done') &&
-    isUntouched(reboot) &&
-    !isAnyConsumerHeld({ run, timeline: readTimeline(context), cachedCluster: context.getClusterState() })
-  );
+export async function limitTurn(
+  error: PauseError,
+  node: string,
+  found: NodeLimit,
+  beforeTurn: ClusterState,
+  context: RunContext,
+): Promise<void> {
+  const limit = getPauseCodeProperties(error.code).stuck === true ? await addStuckGuests(found, node, context) : found;
+  await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
 }
 
 function findLimitForChecks({ blockers, reason }: ChecksBlockedError, node: string, context: RunContext): NodeLimit | undefined {
@@ -62,9 +53,7 @@ function findLimitForChecks({ blockers, reason }: ChecksBlockedError, node: stri
 
 function findLimitForObstacle(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
   const run = context.state();
-  if (!obstaclesOfOneNode.includes(error.code) || isNodeLeftAlone(run, node) || !isHarmless(error, context)) return undefined;
-  // Only the end of the run undoes these last preparations for a reboot.
-  if (run.temporaryChanges.some(({ kind }) => kind === 'guard' || kind === 'osds-stopped')) return undefined;
+  if (!obstaclesOfOneNode.includes(error.code) || isNodeLeftAlone(run, node)) return undefined;
   const isLimited = findNodeLimit(run, node) !== undefined;
   if (isUpgraded(node, context) && (isLimited || !run.steps.has(buildNodeStepId(node, 'reboot')))) return undefined;
   const refused = error.code === 'hook.failed' ? listGuestsRefusedByHook(node, context) : [];
@@ -89,25 +78,36 @@ function listGuestsRefusedByHook(node: string, context: RunContext): NonNullable
     .map((guest) => ({ vmid: guest.vmid, method: chooseEvacuationMethod(guest, cluster, config) }));
 }
 
-async function findLimitForDrain(error: PauseError, node: string, context: RunContext): Promise<NodeLimit | undefined> {
+function findLimitForDrain(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
   const run = context.state();
   if (getPauseCodeProperties(error.code).stuck !== true || findNodeLimit(run, node) !== undefined) return undefined;
-  const patched = run.nodesDone.flatMap((turn) => (turn.stage === undefined && (turn.packages > 0 || turn.rebooted) ? turn.node : []));
-  // A guest that fails on a patched node casts doubt on the update. The journal does not show where a move of the HA manager has failed.
-  const refused = run.guests.filter(({ to, targetError }) => targetError !== undefined && patched.includes(to));
-  if (refused.some(({ how }) => how === 'start')) return undefined;
-  const stuckGuests = await readStuckGuests(node, context);
+  if (listMovesRefusedByPatchedNodes(run).some(({ how }) => how === 'start')) return undefined;
   const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, run.schedule)}`);
-  const isUpdateInDoubt = refused.length > 0 || (patched.length > 0 && stuckGuests.some(({ method }) => method === 'ha-manager'));
+  return { nodes: [node], skips: 'reboot', headline, evidence, advice };
+}
+
+/** Names the guests that did not leave. If they cast doubt on the update, a node that does not have it yet is left alone. */
+async function addStuckGuests(limit: NodeLimit, node: string, context: RunContext): Promise<NodeLimit> {
+  const run = context.state();
+  const stuckGuests = await readStuckGuests(node, context);
+  // The journal does not show where a move of the HA manager has failed.
+  const isUpdateInDoubt =
+    listMovesRefusedByPatchedNodes(run).length > 0 ||
+    (listPatchedNodes(run).length > 0 && stuckGuests.some(({ method }) => method === 'ha-manager'));
   return {
-    nodes: [node],
-    skips: isUpdateInDoubt && !isUpgraded(node, context) ? 'node' : 'reboot',
-    headline,
-    evidence,
-    advice,
+    ...limit,
+    skips: isUpdateInDoubt && !isUpgraded(node, context) ? 'node' : limit.skips,
     stuckGuests,
     ...(stuckGuests.some(({ mayStop }) => mayStop === true) ? { notBeforeMs: run.beganAtMs + drainRetryDelayMs } : {}),
   };
+}
+
+function listPatchedNodes({ nodesDone }: RunState): readonly string[] {
+  return nodesDone.flatMap((turn) => (turn.stage === undefined && (turn.packages > 0 || turn.rebooted) ? turn.node : []));
+}
+
+function listMovesRefusedByPatchedNodes(run: RunState): RunState['guests'] {
+  return run.guests.filter(({ to, targetError }) => targetError !== undefined && listPatchedNodes(run).includes(to));
 }
 
 /** A move by the HA manager, or one without a target, leaves no failed operation. All guests that had yet to move are suspects then. */
@@ -128,14 +128,9 @@ async function readStuckGuests(node: string, context: RunContext): Promise<NonNu
   return failed.length > 0 ? failed : remaining.filter(({ method }) => !isShutdownMethod(method));
 }
 
+/** A node that had nothing to install also counts, once the rest of its turn is planned. */
 function isUpgraded(node: string, context: RunContext): boolean {
-  const { steps, waves } = context.state();
-  return steps.get(buildNodeStepId(node, 'upgrade'))?.status === 'done' || waves.some(({ wave }) => wave === `after:${node}`);
-}
-
-/** Returns true if a limit has dropped some of these steps. */
-export function isWaveGivenUp(node: string, { steps }: PlannedStepGroup, context: RunContext): boolean {
-  return findNodeLimit(context.state(), node) !== undefined && steps.some(({ id }) => !context.state().steps.has(id));
+  return readTurn(context.state(), node).upgrade === 'done' || hasWave(context.state(), 'after', node);
 }
 
 /** Brings the guests back to a node that has not been upgraded. */

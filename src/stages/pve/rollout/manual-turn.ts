@@ -18,12 +18,14 @@ import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
 import { admitNodePlan } from './admit-turn.ts';
 import { buildManualNodePlan } from '../plan/plan.ts';
 import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';
-import { executeFinalWave, findWave, recordWave, waitForChecksAndAlerts } from './node-turn.ts';
+import { executeFinalWave } from './finish-turn.ts';
+import { recordWave, waitForChecksAndAlerts } from './plan-turn.ts';
 import { recordTurnBaselines } from './turn-baselines.ts';
 import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
 import { planSuspendLoadBalancerSteps, runParallelStepGroup } from './waves.ts';
 import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Drains the node, or returns it to service if it has already been handed over to the administrator.
@@ -40,7 +42,7 @@ export async function maintainNodeManually(node: string, context: RunContext, af
 
 async function drainNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   // A pause reverts temporary changes, so the steps are planned again after one.
-  const earlier = afterPause ? undefined : findWave(context, `before:${node}`);
+  const earlier = afterPause ? undefined : findWave(context.state(), 'before', node);
   if (earlier !== undefined) {
     await restoreHaMaintenanceForDrain(node, context);
     await drainAgainBeforeHandover(node, earlier, context);
@@ -62,13 +64,13 @@ async function planDrainWave(node: string, context: RunContext): Promise<Planned
   if (osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
   const steps = planStepsUpToManualMaintenance(node, cluster);
   await recordTurnBaselines(node, steps, cluster, context);
-  return recordWave({ wave: `before:${node}`, steps, before: buildNodeHealthBaseline(node, cluster) }, context);
+  return recordWave({ wave: buildWaveName('before', node), steps, before: buildNodeHealthBaseline(node, cluster) }, context);
 }
 
 async function undrainNode(node: string, context: RunContext): Promise<void> {
-  const drain = findWave(context, `before:${node}`);
+  const drain = findWave(context.state(), 'before', node);
   assert(drain?.before !== undefined, `the journal has no baseline of the drained node ${node}`);
-  let after = findWave(context, `after:${node}`);
+  let after = findWave(context.state(), 'after', node);
   // Until the node has been verified, the administrator may have worked on it again, so each attempt starts from the beginning.
   if (after === undefined || findUnverifiedDrainedNode(context.state()) !== undefined) {
     await waitUntilReadyToUndrain(node, drain.before, context);
@@ -77,7 +79,10 @@ async function undrainNode(node: string, context: RunContext): Promise<void> {
     await runParallelStepGroup('balancer-off', planBalancersOff, context, true);
     await assertHaFailbackAllowed(node, context);
     for (const step of drain.steps.filter(({ kind }) => kind === 'manual')) await executeStep(step, context);
-    after = await recordWave({ wave: `after:${node}`, steps: planStepsAfterManualMaintenance(node, drain.steps, drain.before) }, context);
+    after = await recordWave(
+      { wave: buildWaveName('after', node), steps: planStepsAfterManualMaintenance(node, drain.steps, drain.before) },
+      context,
+    );
   }
   await executeFinalWave(node, after, context);
 }

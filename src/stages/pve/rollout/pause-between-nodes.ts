@@ -10,6 +10,8 @@ import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/contr
 import type { MachinePatchOutcome, RunState } from '../../../engine/journal/run-state.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
 
 /**
  * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.
@@ -32,7 +34,7 @@ export async function pauseBeforeNodeIfRequested(node: string, context: RunConte
 }
 
 function hasTurnStarted(node: string, { waves }: RunState): boolean {
-  return waves.some(({ wave }) => wave === `before:${node}`);
+  return hasWave({ waves }, 'before', node);
 }
 
 /**
@@ -53,7 +55,7 @@ function findCanaryNodeAwaitingReview(context: RunContext): MachinePatchOutcome 
 
 function hasNewKernel(node: string, state: RunState): boolean {
   const kernel = getKernelAfterReboot(node, state);
-  return kernel !== undefined && kernel !== state.waves.find(({ wave }) => wave === `before:${node}`)?.before?.kernel;
+  return kernel !== undefined && kernel !== readTurn(state, node).baseline?.kernel;
 }
 
 /** Returns the kernel that the node booted in this run, or `undefined` if it did not reboot. */

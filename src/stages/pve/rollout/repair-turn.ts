@@ -14,6 +14,7 @@ import {
   mayBeMissingQuorumVotes,
   waitForNodeChecksToPass,
 } from '../steps/wait-for-checks.ts';
+import { hasWave } from '../../../engine/journal/turn-waves.ts';
 
 /** Returns whether the step ends the preparation of a rollback, and nothing after it has begun. */
 export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, context: RunContext): boolean {
@@ -22,7 +23,7 @@ export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, cont
   return (
     step === preparation.at(-1) &&
     steps.every((other) => preparation.includes(other) || states.get(other.id)?.status === 'waiting') &&
-    !waves.some(({ wave }) => wave === `after:${step.node}`)
+    !hasWave({ waves }, 'after', step.node)
   );
 }
 

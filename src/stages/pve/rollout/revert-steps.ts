@@ -13,6 +13,7 @@ import { findDrainedNode } from '../../../engine/journal/drained-node.ts';
 import type { Timeline } from '../../../model/time/age.ts';
 import { isTakenDownByRun } from '../guest-decisions/guest-state.ts';
 import type { StepRole } from '../../../model/plan/machine-steps.ts';
+import { hasWave, parseWaveName } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Plans what to revert when a run pauses.
@@ -59,7 +60,9 @@ function listVmids(changes: readonly TemporaryChange[]): readonly number[] {
 
 function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
   const over = new Set(nodesDone.map(({ node }) => node));
-  return waves.some(({ wave }) => /^(before|after|turn):/.test(wave) && !over.has(wave.slice(wave.indexOf(':') + 1)));
+  return waves
+    .flatMap(({ wave }) => parseWaveName(wave) ?? [])
+    .some(({ kind, machine }) => kind !== 'again' && kind !== 'undo' && !over.has(machine));
 }
 
 export function planRevertStepsForNode(node: string, temporaryChanges: readonly TemporaryChange[]): readonly Step[] {
@@ -104,7 +107,7 @@ function belongsToOngoingTurn(change: TemporaryChange, state: RunState): boolean
 
 /** A resumed run must not move such a guest: that would restart a container during its upgrade, or wait for the run's own lock. */
 function isGuestBeingPatched({ title, vmid }: TemporaryGuestChange, { steps, waves, nodesDone }: RunState): boolean {
-  const isBeingUndone = waves.some(({ wave }) => wave === `undo:${title}`) && !nodesDone.some(({ node }) => node === title);
+  const isBeingUndone = hasWave({ waves }, 'undo', title) && !nodesDone.some(({ node }) => node === title);
   return (
     isBeingUndone || [...steps.values()].some(({ status, step }) => status === 'in-flight' && 'guest' in step && step.guest?.vmid === vmid)
   );
@@ -150,7 +153,7 @@ function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: 
       isBalancer(change) ||
       change.kind === 'guard' ||
       // A container that was to restart gets its failover back. HA would disturb a rollback.
-      (change.kind === 'ha-ignored' && !state.waves.some(({ wave }) => wave === `undo:${change.node}`)) ||
+      (change.kind === 'ha-ignored' && !hasWave(state, 'undo', change.node)) ||
       ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') &&
         !changing.has(change.node) &&
         change.node !== awaitingRollback &&

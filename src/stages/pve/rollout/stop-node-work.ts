@@ -1,8 +1,6 @@
 /** Ends the timer's work on all nodes at an obstacle that appears in mid-run, so that the guests and other machines still get their turn. */
 import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
 import { getInstalledPackages } from '../../../engine/journal/machine-changes.ts';
-import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
-import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
 import { isBlockingFinding } from '../../../model/run/finding.ts';
@@ -11,34 +9,21 @@ import { summarizeBlockers } from '../checks/node-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { undoDrain } from './limit-turn.ts';
-import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { buildNodeStepId } from '../../../model/plan/step.ts';
-import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { toNoteFields, type Cause } from '../../../model/run/cause.ts';
+import type { PauseError } from '../../../model/run/pause.ts';
 
-/** Returns false if the whole run has to end or pause. The other machines go on only if a run without nodes could start now. */
-export async function tryStopNodeWork(error: unknown, node: string, context: RunContext): Promise<boolean> {
-  if (!(error instanceof ChecksBlockedError) || !canUndoTurn(node, context) || !isHarmless(error, context)) return false;
+/** Returns the limit on all remaining nodes, if a run without nodes could start now. */
+export function findClusterLimit(error: PauseError, context: RunContext): NodeLimit | undefined {
+  if (!(error instanceof ChecksBlockedError)) return undefined;
   const { config, ports } = context.runtime;
   const { run, only, targets, nodesDone, temporaryChanges } = context.state();
-  if (!hasOnlyIndependentWork(context) || getConfiguredWindowStatus(config, ports.clock.now()).kind === 'closed') return false;
+  if (!hasOnlyIndependentWork(context) || getConfiguredWindowStatus(config, ports.clock.now()).kind === 'closed') return undefined;
   const cluster = context.getClusterState();
   const nodes = cluster.nodes.flatMap(({ name }) => (isNodeExcluded(config, name) ? [] : name));
   const limit: NodeLimit = { nodes, skips: 'all', ...summarizeBlockers(error.blockers) };
   const scope = { when: 'start', run, only, targets, temporaryChanges, refreshed: true } as const;
-  if (runPreflightChecks(cluster, withNodeLimits(config, [limit]), scope).some(isBlockingFinding)) return false;
-  await context.record(toNodeLimitEvent({ ...limit, nodes: nodes.filter((name) => nodesDone.every((turn) => turn.node !== name)) }));
-  return true;
-}
-
-/** Only the end of the run undoes the last preparations for a reboot, and deals with a storage server that could still stop. */
-function canUndoTurn(node: string, context: RunContext): boolean {
-  const run = context.state();
-  return (
-    run.steps.get(buildNodeStepId(node, 'rejoin'))?.status !== 'done' &&
-    !run.temporaryChanges.some(({ kind }) => kind === 'guard' || kind === 'osds-stopped') &&
-    !isAnyConsumerHeld({ run, timeline: readTimeline(context), cachedCluster: context.getClusterState() })
-  );
+  if (runPreflightChecks(cluster, withNodeLimits(config, [limit]), scope).some(isBlockingFinding)) return undefined;
+  return { ...limit, nodes: nodes.filter((name) => nodesDone.every((turn) => turn.node !== name)) };
 }
 
 /** Ceph's restarts, and machines such as the nodes' switches, must wait together with the nodes. */

@@ -17,6 +17,7 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
 import { PauseError, toPauseReason } from '../../../model/run/pause.ts';
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
+import { hasWave } from '../../../engine/journal/turn-waves.ts';
 
 /**
  * Executes a group of steps in parallel. The steps are planned first, unless the journal already contains the group.
@@ -65,7 +66,7 @@ async function trySkipNodesWithoutPackages(
     const result = results[index];
     const error: unknown = result?.status === 'rejected' ? result.reason : undefined;
     if (!(error instanceof PauseError) || (error.code !== 'refresh.failed' && error.code !== 'fetch.failed')) return [];
-    if (waves.some(({ wave }) => wave === `before:${node}`)) return [];
+    if (hasWave({ waves }, 'before', node)) return [];
     const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, schedule)}`);
     return { nodes: [node], skips: 'node' as const, headline, evidence, advice };
   });

@@ -36,6 +36,7 @@ import {
   repairAdvice,
   type TrialObstacle,
 } from './canary-pauses.ts';
+import { findWave } from '../../../engine/journal/turn-waves.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
@@ -213,7 +214,7 @@ async function findProblem(baselines: readonly MachineBaseline[], context: RunCo
  */
 function buildUnprovenBaseline(baseline: MachineBaseline, step: CanaryStep, context: RunContext): MachineBaseline {
   const guest = findGuest(step, context);
-  const planned = context.state().waves.flatMap(({ wave, steps }) => (wave === `before:${step.node}` ? steps : []));
+  const planned = findWave(context.state(), 'before', step.node)?.steps ?? [];
   const upgraded = planned.flatMap((other) => (other.kind === 'upgrade' ? listUpdates(other.set) : []));
   const isAllNew = step.updates.every((update) => upgraded.some((one) => isSameVersion(one, update)));
   const configured = guest === undefined || isAllNew ? [] : listConfiguredProbes(guest, context);

@@ -35,7 +35,7 @@ import { readRecordedTrials } from '../discovery/update-trials.ts';
 import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kernel-records.ts';
 import { createBlockedPause } from './blocked-pause.ts';
 import { isLasting, toKernelFailure } from '../../../gates/kernel-record.ts';
-import { readNodeUpgrade } from '../../../engine/journal/upgrade-progress.ts';
+import { readTurn } from '../../../engine/journal/turn-state.ts';
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;
@@ -74,7 +74,7 @@ function judge(
 ): JudgedNode {
   const state = context.state();
   const { temporaryChanges, acceptedKernelErrors } = state;
-  const isUnchanged = (name: string) => readNodeUpgrade(state, name) === 'untouched';
+  const isUnchanged = (name: string) => readTurn(state, name).upgrade === 'untouched';
   const verdict = judgeNodeHealth({
     node: patched.node,
     moment: 'same-run',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import type { NodeLimit } from '../../../../src/model/run/node-limit.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
-import { isWaveGivenUp, tryLimitTurn, undoRebootPreparation } from '../../../../src/stages/pve/rollout/limit-turn.ts';
+import { undoRebootPreparation } from '../../../../src/stages/pve/rollout/limit-turn.ts';
 import { ChecksBlockedError, createBlockedPause } from '../../../../src/stages/pve/steps/blocked-pause.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import {
@@ -19,6 +19,8 @@ import {
   osdsStopped,
   stoppedVm,
 } from './turn-events.ts';
+import { describeFailure, respondToFailure } from '../../../../src/stages/pve/rollout/failed-turn.ts';
+import { decideFailureResponse } from '../../../../src/stages/pve/rollout/failure-response.ts';
 
 const db = { vmid: 102, kind: 'qemu', title: 'vm 102 (db)' } as const;
 const [stuck, hookFailed, unsafe, trialFailed] = (['drain.refused', 'hook.failed', 'reboot.unsafe', 'trial.failed'] as const).map(
@@ -57,18 +59,18 @@ function runGuestHook(exitCode: number): readonly RunEvent[] {
   ];
 }
 
-async function findNewLimit(error: unknown, events: readonly RunEvent[], yaml?: string): Promise<NodeLimit | undefined> {
+async function findNewLimit(error: PauseError, events: readonly RunEvent[], yaml?: string): Promise<NodeLimit | undefined> {
   const harness = await createTimerRun(events, yaml);
   harness.events.length = 0;
-  const isLimited = await harness.drive(tryLimitTurn(error, 'pve2', harness.context.getClusterState(), harness.context));
+  const isLimited = decideFailureResponse(describeFailure(error, 'pve2', harness.context)).kind === 'limit';
+  if (isLimited) await harness.drive(respondToFailure(error, 'pve2', harness.context.getClusterState(), harness.context));
   const limit = harness.listEvents('warned')[0]?.limit;
   assert.equal(isLimited, limit !== undefined);
   return limit;
 }
 
 const refusedByTarget = failOperation('live-migration', { isTargetSuspect: true });
-const cases: readonly (readonly [string, unknown, readonly RunEvent[], NodeLimit['skips'] | undefined, string?])[] = [
-  ['a bug', new Error('bug'), [], undefined],
+const cases: readonly (readonly [string, PauseError, readonly RunEvent[], NodeLimit['skips'] | undefined, string?])[] = [
   ['a silent host', new PauseError('host.silent', obstacle), [], undefined],
   ['too little memory', noMemory, buildStepEvents('upgrade', 'planned'), 'reboot'],
   ['too little memory during the upgrade', noMemory, buildStepEvents('upgrade', 'started'), undefined],
@@ -112,7 +114,7 @@ for (const [what, error, events, expected, yaml] of cases)
 
 test("a person's run is never limited", async () => {
   const harness = await EngineHarness.create();
-  assert.equal(await harness.drive(tryLimitTurn(stuck, 'pve2', harness.context.getClusterState(), harness.context)), false);
+  assert.equal(decideFailureResponse(describeFailure(stuck, 'pve2', harness.context)).kind, 'pause');
 });
 
 const common = { ...obstacle, nodes: ['pve2'], advice: 'proxroll run --node pve2' };
@@ -154,17 +156,6 @@ test('waits almost a week before it repeats an ignored shutdown', async () => {
   const limit = await findNewLimit(stuck, failOperation('shutdown', { mayStop: true }));
   assert.deepEqual(limit?.stuckGuests, [{ ...stuckDb, mayStop: true }]);
   assert.match(new Date(limit.notBeforeMs ?? 0).toISOString(), /^2026-03-07T16:00/);
-});
-
-test('a limit gives up only the groups with unfinished steps', async () => {
-  const harness = await createTimerRun([...upgraded, ...rebootPlanned]);
-  const steps = harness.listEvents('steps.planned').flatMap((event) => event.steps);
-  const wave = harness.context.state().waves[0] ?? assert.fail('no steps are planned');
-  const listGivenUp = (): readonly boolean[] =>
-    [1, 2].map((count) => isWaveGivenUp('pve2', { ...wave, steps: steps.slice(0, count) }, harness.context));
-  assert.deepEqual(listGivenUp(), [false, false]);
-  await harness.record(limited);
-  assert.deepEqual(listGivenUp(), [false, true]);
 });
 
 test('calling off a reboot unsets noout, and leaves the guests until the node is verified', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
-import { endStoppedTurn, tryStopNodeWork } from '../../../../src/stages/pve/rollout/stop-node-work.ts';
+import { endStoppedTurn } from '../../../../src/stages/pve/rollout/stop-node-work.ts';
 import { createBlockedPause } from '../../../../src/stages/pve/steps/blocked-pause.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import type { EngineHarness } from '../../../engine/harness.ts';
@@ -18,6 +18,8 @@ import {
   osdsStopped,
   stoppedVm,
 } from './turn-events.ts';
+import { describeFailure, respondToFailure } from '../../../../src/stages/pve/rollout/failed-turn.ts';
+import { decideFailureResponse } from '../../../../src/stages/pve/rollout/failure-response.ts';
 
 const blocked = createBlockedPause([buildBlocker('ceph', 'cluster')]);
 const limit = { ...obstacle, nodes: ['pve2'], skips: 'all' } as const;
@@ -27,8 +29,10 @@ function planStages(...stages: readonly string[]): RunEvent {
   return { type: 'plan.made', plan: buildTestPlan({ machines: stages.map((stage) => buildTestMachinePlan({ stage, node: stage })) }) };
 }
 
-function tryStop(harness: EngineHarness, error: unknown = blocked): Promise<boolean> {
-  return harness.drive(tryStopNodeWork(error, 'pve2', harness.context));
+async function tryStop(harness: EngineHarness, error: PauseError = blocked): Promise<boolean> {
+  const isStopped = decideFailureResponse(describeFailure(error, 'pve2', harness.context)).kind === 'stop-nodes';
+  if (isStopped) await harness.drive(respondToFailure(error, 'pve2', harness.context.getClusterState(), harness.context));
+  return isStopped;
 }
 
 const guests = planStages('guests');
