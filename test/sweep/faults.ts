@@ -19,7 +19,8 @@ import type { AgentMain, ScenarioResult } from '../../sim/scenario/runner.ts';
 import type { ResumePolicy, ScenarioEnding } from '../../sim/scenario/runner-types.ts';
 import type { ScenarioExpectations, Scenario } from '../../sim/scenario/scenario.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from '../../sim/runtime/shell.ts';
-import { InjectionPointCollector, type InjectionPointKind } from './injection-points.ts';
+import { InjectionPointCollector, type InjectionPointKind, watchUpgrades } from './injection-points.ts';
+import { silentFaults } from '../../sim/faults/silent-damage.ts';
 
 export interface SweepFault {
   readonly title: string;
@@ -106,6 +107,7 @@ export const sweepFaults: readonly SweepFault[] = [
   { title: 'cancelled', counts: 'calls', at: injectAtCall(() => operatorFaults.acts({ kind: 'stops' })), among: ['states', 'waits'] },
   { title: 'repository moves', counts: 'calls', at: injectAtCall(publishNewManager), changesOutcome: true },
   { title: 'window closes', counts: 'calls', at: injectAtCall(closeWindow), among: ['states', 'waits'], windows: sweepWindows },
+  { title: 'paused twice in an upgrade', counts: 'calls', at: pauseTwiceInUpgrade, among: ['upgrades'], harms: 'peer' },
 ];
 
 /**
@@ -129,7 +131,7 @@ function upTo(size: number): readonly number[] {
 /** Runs the scenario with one injected fault. */
 export async function runScenarioWithFault(scenario: Scenario, main: AgentMain, place: SweepCase | SweepMoment): Promise<SweepResult> {
   const { fault } = place;
-  const onlyChanges = fault.among !== undefined && !fault.among.includes('states');
+  const onlyChanges = fault.among?.every((kind) => kind === 'changes') === true;
   let count = 0;
   const isTarget: TargetPredicate = (one) => {
     const is = 'count' in place ? one.count === place.count : one.elapsedMs >= place.fromMs && (one.changes || !onlyChanges);
@@ -204,6 +206,7 @@ function findProblems(
   if (days !== undefined && mayStayPaused(ending)) return due.filter((text) => !text.startsWith('run: the outcome is paused'));
   // A person's pause also holds up the other schedules.
   if (days !== undefined && title === 'paused' && ending.kind === 'paused' && ending.code === 'asked') return broken;
+  if (days !== undefined && title === 'paused twice in an upgrade' && ending.kind === 'paused') return broken;
   // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
   if (expect.run === 'finished' && actions.length === 0 && !stayDown)
     return earlierEndings.length === 0 ? due : due.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
@@ -321,6 +324,54 @@ function cutPeerPower(isTarget: TargetPredicate): (context: FaultContext) => She
     const victim = own ? peers[count % peers.length] : context.world.findNode(host)?.name;
     if (victim !== undefined) injectFault(context, nodeFaults.powerCycles(victim));
     return undefined;
+  });
+}
+
+/** Interrupts an upgrade, and then the run that resumes it. A machine that is no node never pauses a run, so the operator does that twice. */
+function pauseTwiceInUpgrade(isTarget: TargetPredicate): (context: FaultContext) => ShellHooks {
+  return (context) => {
+    const { world, agent } = context;
+    const upgrading = watchUpgrades(world);
+    const pause = (): void => injectFault(context, operatorFaults.acts({ kind: 'pauses' }));
+    const interrupt: FaultHook = () => {
+      const node = world.nodes.find(({ name }) => upgrading.has(name));
+      if (node !== undefined) damageAndHoldNode(node.name, context);
+      else {
+        pause();
+        const { starts } = agent;
+        agent.disk.onWrite = () => {
+          if (agent.starts === starts || !isJustResumed(context)) return;
+          agent.disk.onWrite = () => undefined;
+          world.timers.after(0, pause);
+        };
+      }
+      return agent.alive ? undefined : { do: 'never' };
+    };
+    return injectOnce((one) => upgrading.size > 0 && isTarget(one), 'before', interrupt)(context);
+  };
+}
+
+function isJustResumed({ agent }: FaultContext): boolean {
+  return [...agent.disk.files].some(
+    ([path, text]) => path.endsWith('/journal.jsonl') && text.lastIndexOf('"run.resumed"') > text.lastIndexOf('"run.paused"'),
+  );
+}
+
+/**
+ * The power cut causes the first pause, and the hold causes the second, right before the upgrade is repeated. A service also fails after
+ * this boot and the next, which the run notices only if it has kept the node's baseline.
+ */
+function damageAndHoldNode(name: string, context: FaultContext): void {
+  const { world } = context;
+  const service = 'smartmontools';
+  injectFault(context, nodeFaults.powerCycles(name));
+  injectFault(context, operatorFaults.holdsNode(name, 'checking the power supply'));
+  const stopListening = world.log.listen(({ event }) => {
+    if (event.type !== 'node.up' || event.node !== name) return;
+    stopListening();
+    injectFault(context, silentFaults.failsService(name, service));
+    const node = world.node(name);
+    node.nextBoot = { ...node.nextBoot, failedUnits: [service] };
   });
 }
 

@@ -13,15 +13,22 @@ import type { ShellHooks } from '../../sim/runtime/shell.ts';
  * - `changes`: a modifying call with a new command line. Only here can an effect lose its response, or a kill after the call differ from a
  * kill before it.
  * - `waits`: the first call that repeats an earlier one since the last event, which means that the run is polling inside a wait.
+ * - `upgrades`: a call while apt upgrades a machine, if anything has happened since the previous one.
  * - `writes`: a write to the state folder.
  */
-export type InjectionPointKind = 'states' | 'changes' | 'waits' | 'writes';
+export type InjectionPointKind = 'states' | 'changes' | 'waits' | 'upgrades' | 'writes';
 
 export type InjectionPointsByKind = Readonly<Record<InjectionPointKind, Set<number>>>;
 
 /** Collects the distinct calls and writes of a run, numbered from 1 across all restarts of proxroll. */
 export class InjectionPointCollector {
-  readonly turns: InjectionPointsByKind = { states: new Set(), changes: new Set(), waits: new Set(), writes: new Set() };
+  readonly turns: InjectionPointsByKind = {
+    states: new Set(),
+    changes: new Set(),
+    waits: new Set(),
+    upgrades: new Set(),
+    writes: new Set(),
+  };
   readonly #known: Set<string>;
   #pathHash: string;
 
@@ -40,6 +47,8 @@ export class InjectionPointCollector {
     let writes = 0;
     const commandsInState = new Set<string>();
     let isPolling = false;
+    let logLength = 0;
+    const upgrading = watchUpgrades(world);
     world.log.listen(({ event: { type } }) => {
       if (type !== 'package.changed' || type !== last) eventCount++;
       last = type;
@@ -60,6 +69,8 @@ export class InjectionPointCollector {
           isPolling = false;
         }
         state = now;
+        if (isNew && upgrading.size > 0 && world.log.entries.length > logLength) this.turns.upgrades.add(count);
+        logLength = world.log.entries.length;
         if (!isPolling && commandsInState.has(`${host} ${commandLines}`)) {
           isPolling = true;
           if (isNew) this.turns.waits.add(count);
@@ -73,6 +84,16 @@ export class InjectionPointCollector {
       },
     };
   };
+}
+
+/** Returns a set that always has the machines which apt is upgrading. */
+export function watchUpgrades(world: FaultContext['world']): ReadonlySet<string> {
+  const machines = new Set<string>();
+  world.log.listen(({ event }) => {
+    if (event.type === 'apt.started' && event.what === 'upgrade') machines.add(event.node);
+    if (event.type === 'apt.ended' || event.type === 'node.down') machines.delete(event.node);
+  });
+  return machines;
 }
 
 function hashText(text: string): string {
