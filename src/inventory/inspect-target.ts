@@ -36,7 +36,6 @@ import {
   getMachineId,
   type MachineToPatch,
 } from '../stages/os-patching/machine.ts';
-import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import { findSkipByAllSchedules } from '../stages/os-patching/unmarked-updates.ts';
 import { findRestartBlocker } from '../stages/os-patching/plan-machine.ts';
 import { isProxmoxVeRepository } from '../model/cluster/repository-origin.ts';
@@ -55,6 +54,7 @@ import { updateWithheldVersions } from '../model/packages/withheld.ts';
 import { getNodeSettings } from '../config/node-settings.ts';
 import { findRebootRemedy } from '../stages/pve/plan/reboot-decision.ts';
 import type { PatchHistory } from '../stages/os-patching/withhold-updates.ts';
+import { packageManagerDrivers, findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
 
 export interface InspectionContext {
   readonly runtime: Runtime;
@@ -162,11 +162,11 @@ async function inspectGuestOrMachine(
   // The records may be older than the refresh, whose error the row shows anyway.
   const inspection = await inspectMachineOrSkip(machine, cluster, { ...context.history, records: [] }, runtime);
   const { system, observed } = inspection;
-  const nonApt = nonAptDistributions.find(({ family }) => system?.family.includes(family));
+  const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
   // The machine has to be inspected before its package lists are refreshed, because only the inspection shows whether proxroll may use its
   // package manager. It is inspected again after the refresh.
   if (fetchLists && observed !== undefined) {
-    const refreshed = await refreshLists(target.row, hostShell, nonApt?.refreshArgv ?? aptUpdateArgv(), runtime, {
+    const refreshed = await refreshLists(target.row, hostShell, driver.refreshArgv, runtime, {
       records: context.history.records,
       cluster,
     });
@@ -174,8 +174,8 @@ async function inspectGuestOrMachine(
   }
 
   const scheduleSkip =
-    observed !== undefined && nonApt?.marksSecurityUpdates === false
-      ? findSkipByAllSchedules(machine, nonApt.tool, cluster, runtime.config)
+    observed !== undefined && driver.securityMarks === 'none'
+      ? findSkipByAllSchedules(machine, driver.name, cluster, runtime.config)
       : undefined;
   const skipReason =
     inspection.kind === 'skipped'
@@ -194,11 +194,11 @@ async function inspectGuestOrMachine(
   }
 
   const apt =
-    nonApt === undefined ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
-  const rejected = nonApt === undefined ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
+    driver.name === 'apt' ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
+  const rejected = driver.name === 'apt' ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
   if (!rejected.known) return { patchStatus, row: { ...row, readError: rejected.why } };
   const { changelogs, fixes } =
-    nonApt === undefined
+    driver.name === 'apt'
       ? await readMachineCves(hostShell, observed.available, previous, runtime.ports, fetchChangelogs)
       : { changelogs: [], fixes: [] };
   const reading: UpdateReading = {
@@ -207,7 +207,7 @@ async function inspectGuestOrMachine(
       changelogs,
       getEffectiveMachineConfig(machine, runtime.config),
       nowMs,
-      nonApt?.marksSecurityUpdates,
+      driver.securityMarks === 'all',
     ),
     listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
     heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),

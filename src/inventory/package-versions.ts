@@ -8,8 +8,8 @@ import type { PackageChange } from '../model/packages/package-set.ts';
 import type { MachineVersions, PackageVersionsByMachine } from '../model/packages/rejection-request.ts';
 import { getKernelSeriesPackage, matchesPackageName } from '../model/packages/rejection.ts';
 import { ShellError, type Shell } from '../ports/shell.ts';
-import { nonAptDistributions } from '../stages/os-patching/non-apt-systems.ts';
 import type { InventoryTarget } from './targets.ts';
+import { findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
 
 type Versions = Pick<MachineVersions, 'installed' | 'offered'>;
 
@@ -61,9 +61,9 @@ async function readVersions(
 async function readMachineVersions(hostShell: HostShell, name: string): Promise<Versions | undefined> {
   const { system } = await runQueries(hostShell, { system: osReleaseQuery });
   if (!system.known) return undefined;
-  const nonApt = nonAptDistributions.find(({ family }) => system.value.family.includes(family));
-  if (nonApt === undefined) return readAptVersions(hostShell, name, []);
-  const pending = await nonApt.simulateUpgrade(hostShell, { mayKeepBack: true });
+  const solver = findDriverForSystem(system.value)?.getSolver?.(hostShell);
+  if (solver === undefined) return readAptVersions(hostShell, name, []);
+  const pending = await solver.simulate({ mayKeepBack: true });
   if (!pending.known) return undefined;
   const changes = pending.value.changes.filter((change) => change.name === name);
   return { installed: changes.flatMap(({ from }) => from ?? []), offered: changes.map(({ to }) => to) };

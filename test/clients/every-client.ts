@@ -12,7 +12,7 @@ export interface Client {
 /** Lists every module that talks to an external program: the shared clients and those of each stage, including subfolders. */
 export const everyClient: readonly Client[] = await Promise.all(
   readdirSync(sourceFolder, { recursive: true, encoding: 'utf8' })
-    .filter((path) => /^(stages\/[^/]+\/)?clients\/.+\.ts$/.test(path))
+    .filter((path) => /^(stages\/.+\/)?clients\/.+\.ts$/.test(path))
     .sort()
     .map(async (path) => {
       const url = new URL(path, sourceFolder);

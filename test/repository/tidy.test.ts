@@ -228,7 +228,7 @@ test('the clients of a stage depend only on that stage and on what clients may i
     return seen;
   };
   const wrong = [...product.keys()].flatMap((path) => {
-    const stage = /^(src\/stages\/[^/]+\/)clients\//.exec(path)?.[1];
+    const stage = /^(src\/stages\/[^/]+\/)(?:.+\/)?clients\//.exec(path)?.[1];
     if (stage === undefined) return [];
     const allowed = [stage, 'src/clients/', ...(allowedImports['src/clients/'] ?? [])];
     return [...reached(path)]

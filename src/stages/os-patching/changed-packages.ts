@@ -3,15 +3,14 @@ import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
 import { isPackageSubset, revisePackageSet, type PackageSet } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
-import { getStepKindWithoutStage, hasStepRole, type MachineStep } from '../../model/plan/step.ts';
+import { hasStepRole, type MachineStep } from '../../model/plan/step.ts';
 import { admitRevisedPlan, getAdmittedPlan } from '../../engine/planning/admit-revision.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
 import { needsPlanningChecks } from '../debian/upgrade.ts';
-import { readPendingPackages } from '../debian/pending-packages.ts';
-import { nonAptDistributions, readPendingNonAptPackages } from './non-apt-systems.ts';
 import { refreshMachineConnectionTarget } from './steps/define-step.ts';
+import { findDriverForUpgrade } from './package-managers/index.ts';
 
 /** @throws PauseError if the machine would now get packages that the run may not install without the operator's consent. */
 export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan, context: RunContext): Promise<void> {
@@ -25,10 +24,9 @@ export async function admitPackagesAfterPause({ node, steps, set }: MachinePlan,
 }
 
 async function readPackagesToInstall(upgrade: MachineStep, planned: PackageSet, context: RunContext): Promise<PackageSet> {
-  const system = nonAptDistributions.find(({ tool }) => getStepKindWithoutStage(upgrade.kind) === `${tool}-upgrade`);
+  const driver = findDriverForUpgrade(upgrade);
+  if (driver === undefined) throw new Error(`step ${upgrade.id} is no package upgrade`);
   await refreshMachineConnectionTarget(upgrade, context);
   const shell = getHostShell(context, upgrade.node);
-  return unwrapQueryResultOrThrow(
-    system === undefined ? await readPendingPackages(planned, shell) : await readPendingNonAptPackages(system, planned, shell),
-  );
+  return unwrapQueryResultOrThrow(await driver.readPending(planned, shell));
 }

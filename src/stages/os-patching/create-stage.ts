@@ -1,5 +1,4 @@
 /** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
-import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { excludeOtherMachinesAddresses, getGuestCleanUpMode } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
@@ -41,7 +40,6 @@ import { findUnmetBackupRequirement, skipGuestsWithoutBackup } from './backup/re
 import { chooseProtection } from './protection.ts';
 import { planFailedSnapshotCleanUp } from './rollback/snapshot-steps.ts';
 import { getRecordedBaseline } from './verification/recorded-baseline.ts';
-import { nonAptDistributions } from './non-apt-systems.ts';
 import {
   describeSkippedRestart,
   listMachineRestartReasons,
@@ -64,6 +62,7 @@ import { skipReservedMachines } from './reserved-machines.ts';
 import { isRestartApproved } from '../../gates/approval-coverage.ts';
 import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
+import { packageManagerDrivers } from './package-managers/index.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -155,7 +154,7 @@ export function createOsPatchingStage(
       return (await inspectMachines(selectForRun(runtime, cluster).machines, cluster, runtime, stop)).flatMap(({ machine, inspection }) => {
         if (inspection.kind === 'skipped' || inspection.tool === 'other' || inspection.commandOnly !== undefined) return [];
         const stepWord = getPackageStepName(inspection.tool, 'refresh');
-        const refresh = nonAptDistributions.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
+        const refresh = packageManagerDrivers[inspection.tool].refreshArgv;
         const step = {
           ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
           ...getMachineId(machine),

@@ -21,9 +21,10 @@ import { netstatListenersQuery } from './clients/openrc.ts';
 import { findCommandOnlyObstacle, isOciContainer, ociContainerSkipReason } from './command-only.ts';
 import { describeNetworkIdentity, findHoldSkipReason, stripHostPrefix, type MachineInspection } from './inspection.ts';
 import type { MachineToPatch } from './machine.ts';
-import { countPendingUpdates, findPackageManager } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
+import { countPendingUpdates } from './package-managers/count-only.ts';
+import { findDriverForSystem } from './package-managers/index.ts';
 
 /** @throws ShellError if the machine cannot be reached. */
 export async function inspectCommandOnlyMachine(
@@ -63,7 +64,7 @@ export async function inspectCommandOnlyMachine(
   return {
     kind: 'patchable',
     system,
-    tool: findPackageManager(system),
+    tool: findDriverForSystem(system)?.name ?? 'other',
     commandOnly: omitUndefined({ countedUpdates: await countPendingUpdates(system, hostShell) }),
     pending: emptyPackageSet,
     restart,

@@ -68,8 +68,6 @@ import { findFullBootPartition, readDiskShortage } from './disk-space.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
-import { countPendingUpdates, getUpgradeSolver, nonAptDistributions, type NonAptDistribution } from './non-apt-systems.ts';
-import { chooseNonAptUpdates, withholdNonAptUpdates } from './non-apt-withholding.ts';
 import { suggestGuestAccessFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';
 import { selectAptUpgrades } from '../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../model/cves/security-selection.ts';
@@ -85,6 +83,10 @@ import { limitToApprovedVersions } from '../../clients/apt/approved-updates.ts';
 import { explainSecurityOnlySkip } from './unmarked-updates.ts';
 import { withholdUpdates, type PatchHistory, type WithholdingInput } from './withhold-updates.ts';
 import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
+import { countPendingUpdates } from './package-managers/count-only.ts';
+import type { PackageManagerDriver } from './package-managers/driver.ts';
+import { findDriverForSystem } from './package-managers/index.ts';
+import { withholdNonAptUpdates, chooseNonAptUpdates, type UpgradeSolver } from './package-managers/solver-withholding.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -170,19 +172,23 @@ async function inspectReachableMachine(
   const { guest } = machine;
   const mismatch = findApplianceMismatch(machine, system, detectVendorApplianceName(system, valueOrDefault(results.marks, [])), config);
   if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
-  const nonApt = nonAptDistributions.find((candidate) => system.family.includes(candidate.family));
-  if (nonApt === undefined && !system.family.includes('debian'))
+  const driver = findDriverForSystem(system);
+  if (driver === undefined)
     return inspectUnsupportedSystem(
       system,
       { shell: ports.shell, host },
       suggestCommandOnly(`it runs ${system.name}`, machine, system, config),
     );
-  if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
-    return { kind: 'skipped', system, reason: explainSecurityOnlySkip(machine, nonApt.tool, cluster, config) };
+  if (config.upgrade === 'security' && driver.securityMarks === 'none')
+    return { kind: 'skipped', system, reason: explainSecurityOnlySkip(machine, driver.name, cluster, config) };
   const { listeners, addresses, settings, runsSystemd, rebootRequesters, fuseMounts, marks: _, ...required } = results;
-  if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
+  if (driver.needsSystemd && !valueOrDefault(runsSystemd, true))
     return { kind: 'skipped', system, reason: suggestCommandOnly('the machine does not run systemd', machine, system, config) };
-  const facts = combineQueryResults(nonApt === undefined ? required : { ...required, ...(await queryNonAptPackages(nonApt, input)) });
+  // The first batch has already asked apt, which saves most machines a round trip.
+  const solver = driver.getSolver?.(input.hostShell);
+  const facts = combineQueryResults(
+    solver === undefined ? required : { ...required, ...(await queryNonAptPackages(driver, solver, input)) },
+  );
   const fileSystems = facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []);
   const shortage = await readDiskShortage(input.hostShell, fileSystems, config);
   if (!facts.known && shortage !== undefined) return { kind: 'skipped', system, reason: shortage.reason };
@@ -196,16 +202,16 @@ async function inspectReachableMachine(
       `wait for the installation to finish, then: proxroll run${formatScheduleOption(config.runSchedule?.name)}`,
       system,
     );
-  if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
-    return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
+  if (!facts.known && driver.isConfinedBySelinux === true && isBlockedBySelinux(host, facts.why))
+    return skipMachine(`SELinux prevents the guest agent from running ${driver.name}`, useSshFix, system);
   if (!facts.known) {
-    const remedy = nonApt === undefined && !results.available.known ? await suggestDependencyRepair(input.hostShell) : undefined;
+    const remedy = driver.name === 'apt' && !results.available.known ? await suggestDependencyRepair(input.hostShell) : undefined;
     return skipMachine(stripHostPrefix(facts.why, host), remedy, system);
   }
   const { pending, available, kernels, rebootRequiredBy, changed } = facts.value;
   const unusedFixes = await readUnusedSecurityFixes({ shell: ports.shell, host }, ports.store, {
     ...trackPendingUpdates(available.changes),
-    readFacts: nonApt?.readPackagesInUse,
+    readFacts: driver.readPackagesInUse,
   });
   const loadedDrivers = await readLoadedDrivers(input.hostShell, [...changed, ...pending.changes.map(({ name }) => name)]);
   const systemReasons = listDueRestartReasons({ ...facts.value, loadedDrivers }, guest?.kind);
@@ -222,7 +228,7 @@ async function inspectReachableMachine(
   return {
     kind: 'patchable',
     system,
-    tool: nonApt?.tool ?? 'apt',
+    tool: driver.name,
     pending,
     restart,
     dueRestart: { rebootRequiredBy, changed, unusedFixes: restartsGuestsForFixes(config) ? valueOrDefault(unusedFixes, []) : [] },
@@ -237,7 +243,7 @@ async function inspectReachableMachine(
     proxies: settings.known ? await readAptProxies({ shell: ports.shell, host }, settings.value) : [],
     isUnattended:
       settings.known && settings.value.unattended && valueOrDefault(await isUnattendedUpgradesActive({ shell: ports.shell, host }), false),
-    lacksAgent: nonApt === undefined && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
+    lacksAgent: driver.name === 'apt' && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
   };
 }
 
@@ -348,9 +354,8 @@ async function queryMachine(input: WithholdingInput) {
   };
 }
 
-async function queryNonAptPackages(system: NonAptDistribution, input: WithholdingInput) {
+async function queryNonAptPackages(driver: PackageManagerDriver, solver: UpgradeSolver, input: WithholdingInput) {
   const { hostShell, config } = input;
-  const solver = getUpgradeSolver(system, hostShell);
   // A conflict among the other updates must not keep security fixes away.
   const offered = await solver.simulate({ mayKeepBack: config.upgrade === 'security' });
   const available = offered.known
@@ -363,5 +368,6 @@ async function queryNonAptPackages(system: NonAptDistribution, input: Withholdin
           await chooseNonAptUpdates(solver, available.value, selectSecurityUpdates(available.value, config.upgrade_also)),
           (set) => recordSkippedUpdates(set, available.value, []),
         );
-  return { pending, available, ...(await system.readRestartFacts(hostShell)), audit: knownValue(''), rebootRequiredBy: knownValue([]) };
+  const { changed, kernels, rebootRequiredBy } = await driver.readRestartFacts(hostShell);
+  return { pending, available, changed, kernels, rebootRequiredBy, audit: knownValue('') };
 }

@@ -33,13 +33,9 @@ import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
 import { toSkipFields } from '../../model/plan/skip-causes.ts';
 import { getPackageStepName, type PackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
+import { packageManagerDrivers, findDriverByName } from './package-managers/index.ts';
 
-/**
- * Matches the packages whose upgrade requires a restart on systems without dpkg. The list comes from needs_restarting.py in
- * dnf-plugins-core, extended with Alpine's kernels and C library.
- */
-const nonDpkgRestartPattern =
-  /^(kernel(-core|-rt)?|glibc|linux-firmware|systemd|dbus(-broker|-daemon)?|microcode_ctl|musl|openrc|linux-(lts|virt|stable|rpi))$/;
+const restartPackagePatterns: readonly RegExp[] = Object.values(packageManagerDrivers).flatMap((driver) => driver.restartPackagePattern ?? []);
 const kernelImagePattern = /^(linux-image|proxmox-kernel|pve-kernel)-\d/;
 
 /** @param kernels The installed packages that are known to contain a kernel. */
@@ -61,7 +57,7 @@ export function filterPackagesNeedingRestart(
 ): readonly string[] {
   return names.filter(
     (name) =>
-      (isKernelImagePackage(name, kernels) || packageNeedsReboot(name, loadedDrivers) || nonDpkgRestartPattern.test(name)) &&
+      (isKernelImagePackage(name, kernels) || packageNeedsReboot(name, loadedDrivers) || restartPackagePatterns.some((pattern) => pattern.test(name))) &&
       !(kind === 'lxc' && hostKernelPattern.test(name)),
   );
 }
@@ -204,8 +200,7 @@ export function planMachinePatching(
   const engineUpdates = listComposeEngineUpdates(settings.update, pending);
   const required = [
     ...listMachineRestartReasons(pending, restart, guest?.kind, kernels, loadedDrivers),
-    // apk restarts no services.
-    ...(tool === 'apk' && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
+    ...(findDriverByName(tool)?.restartsServices === false && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
   ];
   const isRequested = settings.reboot === 'always' && changesSoftware && required.length === 0;
   const due = isRequested ? [rebootAlwaysReason] : required;

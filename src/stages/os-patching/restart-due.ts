@@ -1,22 +1,13 @@
 /** Determines whether a guest or another machine needs a restart because of packages that are already installed. */
-import type { HostShell } from '../../clients/core/command.ts';
-import { listPackagesChangedSinceBoot } from '../../clients/apt/dpkg.ts';
-import {
-  hostTimeQuery,
-  rebootRequiredFileQuery,
-  rebootRequiredPackagesQuery,
-  listPackagesRequiringReboot,
-  uptimeQuery,
-} from '../../clients/linux/host.ts';
-import { bootIdAndPid1StartTimeQuery, kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
-import { optionalQuery, runQueries, runQuery } from '../../clients/core/query.ts';
+import { bootIdAndPid1StartTimeQuery } from '../../clients/linux/os-facts.ts';
+import { runQuery } from '../../clients/core/query.ts';
 import { readUnusedSecurityFixes } from '../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../model/cves/security-fixes.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
 import { emptyPackageSet } from '../../model/packages/package-set.ts';
 import { isRestartOnlyForFixes, listRestartReasons, selectInstalledFixes, type RestartNeed } from '../../model/restart-need.ts';
-import { knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
+import { mapQueryResult } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
@@ -24,11 +15,11 @@ import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts
 import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { readRebootRequests } from './clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
-import { nonAptDistributions } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
-import { changedServiceFilesQuery } from '../../clients/linux/loaded-code.ts';
 import { readOutdatedServices } from './outdated-services.ts';
+import { packageManagerNames, getPackageStepName } from '../../model/packages/package-manager.ts';
+import { packageManagerDrivers } from './package-managers/index.ts';
 
 /**
  * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
@@ -48,11 +39,11 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
     };
   }
   const packageManager = machinePlan?.steps.find((planned) => planned.packageManager !== undefined)?.packageManager;
-  const nonApt = nonAptDistributions.find(({ tool }) => tool === packageManager || steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
-  const { rebootRequiredBy, changed, kernels, serviceFiles } =
-    nonApt === undefined
-      ? await readDpkgFacts(hostShell)
-      : { ...(await nonApt.readRestartFacts(hostShell)), rebootRequiredBy: knownValue([]), serviceFiles: [] };
+  const manager = packageManagerNames.find(
+    (name) => name === packageManager || steps.has(getSiblingStepId(step, getPackageStepName(name, 'upgrade'))),
+  );
+  const driver = packageManagerDrivers[manager ?? 'apt'];
+  const { rebootRequiredBy, changed, kernels, serviceFiles } = await driver.readRestartFacts(hostShell);
   const systemReasons = listDueRestartReasons(
     {
       rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
@@ -65,7 +56,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
   if (systemReasons.length > 0) return { reasons: systemReasons, isDeferred: false };
   const unusedFixes = await readUnusedSecurityFixes(hostShell, context.runtime.ports.store, {
     found: listSecurityFixes(machinePlan?.set?.changes ?? []),
-    readFacts: nonApt?.readPackagesInUse,
+    readFacts: driver.readPackagesInUse,
   });
   const { config } = context.runtime;
   const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.node, context.state()).changes;
@@ -83,23 +74,4 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
 export async function hasRestartedDuringTurn(step: MachineStep, context: RunContext): Promise<boolean> {
   const before = getListRecordedBeforePatching(step, 'start', context)?.[0];
   return before !== undefined && before !== (await runQuery(getHostShell(context, step.node), bootIdAndPid1StartTimeQuery));
-}
-
-async function readDpkgFacts(hostShell: HostShell) {
-  const { mark, packages, times, nowMs, uptimeS, kernels, serviceFiles } = await runQueries(hostShell, {
-    mark: rebootRequiredFileQuery,
-    packages: rebootRequiredPackagesQuery,
-    times: kernelAndRebootPackageInstallTimesQuery,
-    nowMs: hostTimeQuery,
-    uptimeS: uptimeQuery,
-    kernels: kernelPackagesQuery,
-    serviceFiles: optionalQuery(changedServiceFilesQuery),
-  });
-  return {
-    rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
-    changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
-    kernels,
-    // No decision depends on these.
-    serviceFiles: valueOrDefault(serviceFiles, []),
-  };
 }

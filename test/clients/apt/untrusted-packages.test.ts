@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { apkUpgradeSimulationQuery, rpmInstalledQuery } from '../../../src/stages/os-patching/clients/package-managers.ts';
-import { dnfUpgradeSimulationQuery } from '../../../src/stages/os-patching/clients/dnf.ts';
 import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
 import { UnparsableOutputError } from '../../../src/clients/core/command.ts';
 import { installedPackagesQuery } from '../../../src/clients/apt/dpkg.ts';
 import { parsed } from '../command-results.ts';
+import { apkUpgradeSimulationQuery } from '../../../src/stages/os-patching/package-managers/apk/clients/apk.ts';
+import { dnfUpgradeSimulationQuery } from '../../../src/stages/os-patching/package-managers/dnf/clients/dnf.ts';
+import { rpmInstalledQuery } from '../../../src/stages/os-patching/package-managers/dnf/clients/rpm.ts';
 
 const summary = (upgraded: number, gone = 0) => `${upgraded} upgraded, 0 newly installed, ${gone} to remove and 0 not upgraded.\n`;
 

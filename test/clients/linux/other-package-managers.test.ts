@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import {
-  apkInstalledQuery,
-  apkUpgradeSimulationQuery,
-  pacmanUpdateCountQuery,
-  rpmInstalledQuery,
-  findRunningKernelRpms,
-  zypperUpdateCountQuery,
-} from '../../../src/stages/os-patching/clients/package-managers.ts';
 import { CommandFailedError } from '../../../src/clients/core/command.ts';
 import { netstatListenersQuery } from '../../../src/stages/os-patching/clients/openrc.ts';
 import { packageDiskSpaceQuery } from '../../../src/clients/linux/os-facts.ts';
 import { toCommandResult, readRecording } from '../../support/recorded.ts';
 import { parsed } from '../command-results.ts';
 import { assertProperty } from '../../support/property.ts';
+import { pacmanUpdateCountQuery, zypperUpdateCountQuery } from '../../../src/stages/os-patching/clients/update-counts.ts';
+import { apkUpgradeSimulationQuery, apkInstalledQuery } from '../../../src/stages/os-patching/package-managers/apk/clients/apk.ts';
+import { rpmInstalledQuery, findRunningKernelRpms } from '../../../src/stages/os-patching/package-managers/dnf/clients/rpm.ts';
 
 const output = (name: string) => toCommandResult(readRecording('guests', name));
 const apkQuery = apkUpgradeSimulationQuery({});

@@ -2,7 +2,7 @@
  * Lets a guest's turn wait while the turns in progress may still need the room in its pool. Waiting only costs time, so every doubt leads
  * to it: a turn counts with its whole estimate until it ends, and all local storages of a node count as one pool, as they often are.
  */
-import { getStepStatus, isStepOfKind, isUpgradeStep } from '../../../engine/machines/turn-progress.ts';
+import { getStepStatus, isUpgradeStep } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { assessPoolSpace } from '../../../gates/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -14,7 +14,7 @@ import { mib } from '../../../model/text/format.ts';
 import { getRemainingTurn, readPoolSpace, writesToPool } from './pool-check.ts';
 import { findGuest, listGuestStorages, readCurrentCluster, type GuestStorage } from './read-pools.ts';
 import { readSnapshotNeeds } from './snapshot-space.ts';
-import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes } from './upgrade-writes.ts';
+import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes, hasUnpredictableWrites } from './upgrade-writes.ts';
 
 declare module '../../../engine/per-run-state.ts' {
   interface PerRunState {
@@ -91,12 +91,12 @@ async function readSnapshotBytes({ plan, guest }: GuestTurn, cluster: ClusterSta
   return sum(listGuestStorages(guest, cluster, context.runtime.ports.shell).map(readBytes));
 }
 
-/** A turn counts as the largest possible one if it uses apk or an `update` command, or if its upgrade began before it was estimated. */
+/** A turn counts as the largest possible one if its writes cannot be predicted, or if its upgrade began before it was estimated. */
 async function estimateWriteBytes({ plan, guest }: GuestTurn, cluster: ClusterState, context: RunContext): Promise<number> {
   const estimates = (context.perRun.writeBytesByGuest ??= new Map<string, number>());
   const known = estimates.get(plan.node);
   if (known !== undefined) return known;
-  if (hasUpgradeBegun(plan, context) || plan.steps.some((step) => isStepOfKind(step, 'update-app', 'apk-upgrade'))) return ampleBytes;
+  if (hasUpgradeBegun(plan, context) || plan.steps.some(hasUnpredictableWrites)) return ampleBytes;
   const bytes = valueOrDefault(await readUpgradeWriteBytes(findPlannedUpgrade(plan), guest, cluster, context.runtime), ampleBytes);
   if (hasUpgradeBegun(plan, context)) return ampleBytes;
   estimates.set(plan.node, bytes);

@@ -20,7 +20,7 @@ import type { Shell } from '../../../ports/shell.ts';
 import { readPoolFaultOfStep } from './host-fault.ts';
 import { findGuest, listGuestStorages, readCurrentCluster, readThinPoolUsage, type GuestStorage } from './read-pools.ts';
 import { findThinSnapshotRefusal, readSnapshotNeeds } from './snapshot-space.ts';
-import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes } from './upgrade-writes.ts';
+import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes, findUpgradeSizeCommand } from './upgrade-writes.ts';
 
 type Turn = Pick<MachinePlan, 'steps' | 'set'>;
 
@@ -107,7 +107,7 @@ async function assessPoolsForTurn(turn: Turn, cluster: ClusterState, runtime: Pi
   return {
     kind: 'unknown',
     why: `cannot tell whether the upgrade fits into the guest's storage: ${writeBytes.why}`,
-    remedy: `in the guest: ${findPlannedUpgrade(turn)?.tool === 'dnf' ? 'dnf --assumeno upgrade' : 'apt-get --print-uris dist-upgrade'}`,
+    remedy: `in the guest: ${findUpgradeSizeCommand(turn) ?? ''}`,
   };
 }
 

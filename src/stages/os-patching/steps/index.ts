@@ -1,11 +1,8 @@
 /** Collects the step handlers for guests and other machines. Each handler is keyed by the last part of its step ID, such as `upgrade`. */
 import type { MachineStepHandler, MachineStepHandlers } from '../../../engine/steps/step-handler.ts';
-import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
 import { createHealthComparisonStepHandlers } from '../verification/baseline.ts';
 import type { StageSpecificHealthChecks } from '../verification/read-baseline.ts';
-import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './dnf-apk.ts';
-import { cleanUpMachineHandler, downloadMachinePackagesHandler, refreshMachinePackageListsHandler, upgradeMachineHandler } from './apt.ts';
 import { withPoolCheck } from '../pools/pool-check.ts';
 import { restartMachineHandler } from './restart.ts';
 import { runUpdateCommandHandler } from './update-command.ts';
@@ -22,31 +19,35 @@ import { withHaHandBack } from './ha-restart.ts';
 import { withRollbackReadiness } from '../rollback/rollback-readiness.ts';
 import { maxSyncWaitForDeletionMs } from '../copies/own-snapshots.ts';
 import { getTimeLeftMs } from '../../../engine/safety/time-left.ts';
+import { mapPackageSteps } from '../../../model/packages/package-manager.ts';
+import { downloadMachinePackagesHandler, cleanUpMachineHandler } from '../package-managers/apt/steps.ts';
+import { packageManagerDrivers } from '../package-managers/index.ts';
+import { defineMachineStep } from './define-step.ts';
 
-const nonAptHandlers = Object.fromEntries(
-  nonAptDistributions.flatMap((system) => [
-    [`${system.tool}-refresh`, createNonAptRefreshHandler(system)],
-    [`${system.tool}-upgrade`, withPartialUpgradeResult(withPoolCheck(createNonAptUpgradeHandler(system)), system)],
-  ]),
-) as Readonly<Record<`${NonAptDistribution['tool']}-${'refresh' | 'upgrade'}`, MachineStepHandler>>;
+function onMachine(handler: MachineStepHandler): MachineStepHandler {
+  return defineMachineStep(handler.traits, handler);
+}
 
 /** Proxmox VE can take a snapshot during a sync, so a stuck one must not use up the window. */
 const maxSyncWaitForSnapshotMs = 30 * 60_000;
 
 const sharedHandlers = {
-  refresh: refreshMachinePackageListsHandler,
+  ...mapPackageSteps('refresh', (name) => onMachine(packageManagerDrivers[name].steps.refresh)),
   'free-space': freeSpaceHandler,
-  fetch: withPoolCheck(downloadMachinePackagesHandler),
+  fetch: withPoolCheck(onMachine(downloadMachinePackagesHandler)),
   snapshot: withGuestLockAndSync(withPoolCheck(takeSnapshotHandler), {
     sync: (_step, context) => Math.min(maxSyncWaitForSnapshotMs, getTimeLeftMs(context) / 4),
   }),
   vzdump: backUpGuestHandler,
-  upgrade: withPartialUpgradeResult(withPoolCheck(upgradeMachineHandler)),
+  ...mapPackageSteps('upgrade', (name) => {
+    const driver = packageManagerDrivers[name];
+    return withPartialUpgradeResult(withPoolCheck(onMachine(driver.steps.upgrade)), driver);
+  }),
   'update-app': withPoolCheck(runUpdateCommandHandler),
   agent: installGuestAgentHandler,
   'agent-device': withGuestLock(enableGuestAgentHandler),
   restart: withGuestLock(withHaHandBack(restartMachineHandler)),
-  'clean-up': cleanUpMachineHandler,
+  'clean-up': onMachine(cleanUpMachineHandler),
   'ha-off': withRollbackReadiness(takeOutOfHaHandler),
   'ha-on': handBackToHaHandler,
   'shut-down': withRollbackReadiness(withHaFailover(shutDownForRollbackHandler)),
@@ -54,7 +55,6 @@ const sharedHandlers = {
   start: withGuestLock(withHaFailover(startAfterRollbackHandler)),
   'drop-snapshot': withGuestLockAndSync(deleteSnapshotHandler, { sync: () => maxSyncWaitForDeletionMs }),
   'drop-backup': deleteEarlierBackupsHandler,
-  ...nonAptHandlers,
 } satisfies MachineStepHandlers;
 
 export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createHealthComparisonStepHandlers>;

@@ -1,5 +1,4 @@
 /** This step runs the administrator's `update` command once, after the package upgrade and before the verification. */
-import { readPackageState, readPinnedSimulation } from '../../../clients/apt/package-state.ts';
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { runQueries, runQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
@@ -10,7 +9,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
 import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/update-command.ts';
-import { emptyPackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
+import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../../model/plan/targets.ts';
@@ -33,15 +32,15 @@ import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { startUpdateJobCommand, updateJobsFolder, updateJobStateQuery, type EndedUpdateJob } from '../clients/update-job.ts';
 import { osReleaseOrDefaultQuery } from '../clients/any-linux.ts';
 import { isHomeAssistantOs } from '../command-only.ts';
-import { nonAptDistributions, type NonAptDistribution } from '../non-apt-systems.ts';
 import { decideGuestRollback } from '../rollback/rollback-facts.ts';
 import { defineMachineStep, getListRecordedBeforePatching } from './define-step.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
-import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../model/packages/approved-versions.ts';
 import { findMachinePlan } from '../../../engine/machines/turn-updates.ts';
 import { formatGuestReleaseCheck } from '../../../model/cluster/supported-upgrade.ts';
-import { dpkgAuditQuery } from '../../../clients/apt/dpkg.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
+import { readAptPins } from '../package-managers/apt/command-pins.ts';
+import type { PackageManagerDriver } from '../package-managers/driver.ts';
+import { packageManagerDrivers, findDriverByName } from '../package-managers/index.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -98,7 +97,7 @@ type UpdateCommandMemo = RejectionBaseline & { readonly hasVolatileVar?: true };
 
 /** @throws PauseError if the machine is on hold, or the list of rejections is damaged. */
 async function prepareUpdateCommand(step: MachineStep, context: RunContext): Promise<UpdateCommandMemo> {
-  if (step.packageManager !== 'other') return prepareInstallation(step.node, findNonAptSystem(step)?.installedQuery, context);
+  if (step.packageManager !== 'other') return prepareInstallation(step.node, findStepDriver(step)?.installedQuery, context);
   const { hold, system } = await runQueries(getHostShell(context, step.node), {
     hold: holdFilesQuery(context.runtime.config.hold_paths),
     system: osReleaseOrDefaultQuery,
@@ -112,26 +111,11 @@ function getJobsFolder({ hasVolatileVar }: UpdateCommandMemo): string {
   return hasVolatileVar === true ? '/mnt/data/proxroll-update' : updateJobsFolder;
 }
 
-function findNonAptSystem({ packageManager }: MachineStep): NonAptDistribution | undefined {
-  return nonAptDistributions.find(({ tool }) => tool === packageManager);
+function findStepDriver({ packageManager = 'apt' }: MachineStep): PackageManagerDriver | undefined {
+  return findDriverByName(packageManager);
 }
 
-/** Returns the pins that apply to the command now. They include the updates for which apt would otherwise remove a rejected package. */
-async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {
-  if ((step.packageManager ?? 'apt') !== 'apt') return [];
-  const shell = getHostShell(context, step.node);
-  const planned = findMachinePlan(step.node, context.state())?.set ?? emptyPackageSet;
-  // The plan has no set for a machine that had no updates. With `upgrade: command`, an approval covers the command and no versions.
-  const lacksPin = step.isCommandOnly !== true && context.runtime.config.approvedVersions !== undefined && !hasApprovalPin(planned);
-  const pins = unwrapQueryResultOrThrow(await readWithheldVersions(lacksPin ? pinToOwnChanges(planned) : planned, shell));
-  if (pins.length === 0) return [];
-  return listUpdateCommandPins({
-    pins,
-    ...unwrapQueryResultOrThrow(await readPinnedSimulation(shell, await readPackageState(shell), pins)),
-  });
-}
-
-/** dnf and apk take no pins, and a command can get around those of apt, for example by naming a version or through `sudo`. */
+/** Only apt takes pins, and a command can get around them, for example by naming a version or through `sudo`. */
 async function readRejectedInstallsOfCommand(
   step: MachineStep,
   baseline: RejectionBaseline,
@@ -142,7 +126,7 @@ async function readRejectedInstallsOfCommand(
   const pins = unwrapQueryResultOrThrow(
     await readWithheldVersions(findMachinePlan(step.node, context.state())?.set ?? emptyPackageSet, shell),
   );
-  return readRejectedInstalls({ shell, pins, installedQuery: findNonAptSystem(step)?.installedQuery }, [baseline]);
+  return readRejectedInstalls({ shell, pins, installedQuery: findStepDriver(step)?.installedQuery }, [baseline]);
 }
 
 /** Returns the configured command if it is still the one in the plan. The configuration or a recipe may change during a pause. */
@@ -222,7 +206,7 @@ async function isKnownHarmlessFailure({ node, packageManager = 'apt' }: MachineS
   if (!hasSurvivedFailedCommand(await readRecordBeforeRun(node, context))) return false;
   // If the command is what upgrades the system, nothing shows that it has not stopped halfway.
   if (packageManager === 'other') return false;
-  return packageManager !== 'apt' || (await runQuery(getHostShell(context, node), dpkgAuditQuery)) === '';
+  return (await packageManagerDrivers[packageManager].hasHalfInstalledPackages?.(getHostShell(context, node))) !== true;
 }
 
 async function reportFailure(

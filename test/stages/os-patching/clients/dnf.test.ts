@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { CommandFailedError, UnparsableOutputError } from '../../../../src/clients/core/command.ts';
-import {
-  dnfArchiveSizeQuery,
-  dnfUpgradeArgv,
-  dnfUpgradeSimulationQuery,
-  type DnfTransaction,
-} from '../../../../src/stages/os-patching/clients/dnf.ts';
 import { parsed } from '../../../clients/command-results.ts';
 import { assertProperty } from '../../../support/property.ts';
 import { readRecording, toCommandResult } from '../../../support/recorded.ts';
+import {
+  dnfUpgradeArgv,
+  dnfUpgradeSimulationQuery,
+  dnfArchiveSizeQuery,
+  type DnfTransaction,
+} from '../../../../src/stages/os-patching/package-managers/dnf/clients/dnf.ts';
 
 const query = dnfUpgradeSimulationQuery({});
 const declined = { exitCode: 1, stderr: 'Operation aborted.\n' };

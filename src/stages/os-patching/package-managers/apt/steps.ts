@@ -1,31 +1,31 @@
 /** These steps refresh and upgrade a guest or another machine with apt, using the same code as for nodes. */
-import { distUpgradeArgv } from '../../../clients/apt/apt-get.ts';
-import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, dpkgAuditQuery, installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
-import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import { downloadUnitName } from '../../../clients/linux/unit-names.ts';
-import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
-import { stripArchitecture, emptyPackageSet } from '../../../model/packages/package-set.ts';
-import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
-import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
-import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
-import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
-import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
+import { distUpgradeArgv } from '../../../../clients/apt/apt-get.ts';
+import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, installedPackagesQuery, dpkgAuditQuery } from '../../../../clients/apt/dpkg.ts';
+import { runQuery, runQueries } from '../../../../clients/core/query.ts';
+import { downloadUnitName } from '../../../../clients/linux/unit-names.ts';
+import { getGuestCleanUpMode } from '../../../../config/machine-settings.ts';
+import { stripArchitecture, emptyPackageSet } from '../../../../model/packages/package-set.ts';
+import { PauseError, type PauseCode } from '../../../../model/run/pause.ts';
+import { propertiesByStepKind } from '../../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../../model/plan/step.ts';
+import { getHostShell, type RunContext } from '../../../../engine/run-context.ts';
+import { createPauseOnTimeoutHandler } from '../../../../engine/steps/step-handler.ts';
+import { createPackageCleanUpHandler } from '../../../debian/clean-up.ts';
+import { createAptRefreshHandler } from '../../../debian/refresh-and-download.ts';
+import { createAptUpgradeHandler } from '../../../debian/upgrade.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
   buildPackageLockWaitResult,
   startSystemdJob,
   buildJobStillRunningResult,
-} from '../../debian/systemd-job.ts';
-import { defineMachineStep } from './define-step.ts';
-import { withAptPins } from '../../../clients/apt/pins.ts';
-import { recordBrokenRepositories, type RepositoryFailure } from '../../../engine/records/repository-problem.ts';
-import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import { findBrokenRepositories } from '../../../clients/apt/broken-repositories.ts';
-import { isRepositoryOutage } from '../../../clients/apt/outages.ts';
+} from '../../../debian/systemd-job.ts';
+import { withAptPins } from '../../../../clients/apt/pins.ts';
+import { recordBrokenRepositories, type RepositoryFailure } from '../../../../engine/records/repository-problem.ts';
+import { readRecordBeforeRun } from '../../../../engine/records/record-store.ts';
+import { findBrokenRepositories } from '../../../../clients/apt/broken-repositories.ts';
+import { isRepositoryOutage } from '../../../../clients/apt/outages.ts';
+import { withStepTraits } from '../driver.ts';
 
 // The optional callbacks of this handler are omitted. Only cluster nodes need them, because only nodes have guests to move away before an
 // upgrade.
@@ -43,7 +43,7 @@ async function recordRefresh({ node }: MachineStep, failure: RepositoryFailure |
 }
 
 /** The machine goes on with the repositories that work. Its plan learns of the others from its record. */
-export const refreshMachinePackageListsHandler = defineMachineStep(
+export const refreshMachinePackageListsHandler = withStepTraits(
   propertiesByStepKind.refresh,
   createAptRefreshHandler<MachineStep>(
     (step, context) => recordRefresh(step, undefined, context),
@@ -57,7 +57,7 @@ export const refreshMachinePackageListsHandler = defineMachineStep(
 );
 
 /** Downloads the packages before anything changes. Failures are retried, because a mirror may be down for a moment. */
-export const downloadMachinePackagesHandler = defineMachineStep(
+export const downloadMachinePackagesHandler = withStepTraits(
   { ...propertiesByStepKind.fetch, awaited: 'the packages to download' },
   {
     run: ({ node, set }, _memo, context) =>
@@ -102,7 +102,7 @@ async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context
   return set.changes.every(({ name, from }) => installed.value[stripArchitecture(name)] === from);
 }
 
-export const upgradeMachineHandler = defineMachineStep(propertiesByStepKind.upgrade, {
+export const upgradeMachineHandler = withStepTraits(propertiesByStepKind.upgrade, {
   remember: (step, context) => aptUpgradeHandler.remember(withPackageSet(step), context),
   run: (step, memo, context) => aptUpgradeHandler.run(withPackageSet(step), memo, context),
   probe: async (step, memo, context) => {
@@ -116,7 +116,7 @@ export const upgradeMachineHandler = defineMachineStep(propertiesByStepKind.upgr
   onTimeout: (step, ...failure) => aptUpgradeHandler.onTimeout(withPackageSet(step), ...failure),
 });
 
-export const cleanUpMachineHandler = defineMachineStep(
+export const cleanUpMachineHandler = withStepTraits(
   propertiesByStepKind['clean-up'],
   createPackageCleanUpHandler('machine', (_step: MachineStep, { runtime }) => getGuestCleanUpMode(runtime.config)),
 );

@@ -1,12 +1,12 @@
 /** Reads which versions a machine with rpm has on disk, and whether it still runs older code. */
-import type { HostShell } from '../../clients/core/command.ts';
-import { optionalQuery, runQueries } from '../../clients/core/query.ts';
-import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
-import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
-import type { PackagesInUseFacts } from '../../model/cves/fix-state.ts';
-import { combineQueryResults, knownValue, mapQueryResult } from '../../model/query-result.ts';
-import { rpmInstalledQuery } from './clients/package-managers.ts';
-import { listPackagesNewerThanInterpreter } from '../../model/cves/interpreters.ts';
+import type { HostShell } from '../../../../clients/core/command.ts';
+import { optionalQuery, runQueries } from '../../../../clients/core/query.ts';
+import { hostTimeQuery, uptimeQuery } from '../../../../clients/linux/host.ts';
+import { loadedFilesQuery } from '../../../../clients/linux/loaded-code.ts';
+import type { PackagesInUseFacts } from '../../../../model/cves/fix-state.ts';
+import { combineQueryResults, knownValue, mapQueryResult } from '../../../../model/query-result.ts';
+import { listPackagesNewerThanInterpreter } from '../../../../model/cves/interpreters.ts';
+import { rpmInstalledQuery } from './clients/rpm.ts';
 
 /**
  * rpm cannot name the owner of a file that is gone. If a process uses any replaced file, every package that was installed since the boot

@@ -1,8 +1,8 @@
 /** Narrows the upgrade of a machine that uses dnf or apk, neither of which has pins. Its solver has the last word on each narrower set. */
-import { getPackageSpec, type PackageSet, type WithheldVersion } from '../../model/packages/package-set.ts';
-import { copyWithholding, findMatchingPin, recordWithheldUpdates } from '../../model/packages/withheld.ts';
-import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../model/query-result.ts';
-import type { UpgradeRequest } from './clients/package-managers.ts';
+import { getPackageSpec, type PackageSet, type WithheldVersion } from '../../../model/packages/package-set.ts';
+import { copyWithholding, findMatchingPin, recordWithheldUpdates } from '../../../model/packages/withheld.ts';
+import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { UpgradeRequest } from './upgrade-request.ts';
 
 export interface UpgradeSolver {
   readonly tool: string;

@@ -1,5 +1,5 @@
 /**
- * These steps refresh and upgrade a machine that uses dnf or apk. Success is judged by the installed versions instead of the exit code.
+ * These steps refresh and upgrade a machine whose package manager has no pins. The installed versions show success, not the exit code.
  * When a package script fails, dnf still installs the package, but whether it exits with 0 depends on the dnf release.
  */
 import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
@@ -21,20 +21,18 @@ import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors
 import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
 import { prepareInstallation, reportRejectedInstalls } from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
-import { readPendingNonAptPackages, type NonAptDistribution } from '../non-apt-systems.ts';
-import { buildUpgradeRequest } from '../non-apt-withholding.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import type { InstalledVersion } from '../../../model/packages/rejected-installs.ts';
-import { defineMachineStep } from './define-step.ts';
 import { admitChangedPackages } from '../../debian/upgrade.ts';
 import { replaceWithheldChanges } from '../../../model/packages/withheld.ts';
 import { buildUpgradeSuccess } from '../../debian/verify-upgrade.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import { withStepTraits } from './driver.ts';
+import { buildUpgradeRequest } from './solver-withholding.ts';
+import { readPendingNonAptPackages, type SolverPackageManager } from './solver.ts';
 
-const databaseLockedPattern = /Unable to lock database|Waiting for process with pid/;
-
-export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDistribution): MachineStepHandler {
-  return defineMachineStep(
+export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, refreshArgv }: SolverPackageManager): MachineStepHandler {
+  return withStepTraits(
     { ...propertiesByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
       run: ({ node }, _memo, context) =>
@@ -46,7 +44,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptDi
         if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
-        if (databaseLockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
+        if (lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
           evidence: job.cause,
@@ -70,12 +68,12 @@ function omitUnchangedPackages(changes: readonly PackageChange[], installed: rea
   });
 }
 
-export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineStepHandler {
-  const { tool, jobs, installedQuery } = system;
+export function createNonAptUpgradeHandler(system: SolverPackageManager): MachineStepHandler {
+  const { name: tool, jobs, lockedPattern, installedQuery } = system;
   const readPending = async ({ node, set = emptyPackageSet }: MachineStep, context: RunContext) => {
     return unwrapQueryResultOrThrow(await readPendingNonAptPackages(system, set, getHostShell(context, node)));
   };
-  return defineMachineStep(
+  return withStepTraits(
     { ...propertiesByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
     {
       remember: ({ node }, context) => prepareInstallation(node, installedQuery, context),
@@ -119,8 +117,7 @@ export function createNonAptUpgradeHandler(system: NonAptDistribution): MachineS
         const isUntouched = remaining.length === wanted.length;
         if (job.kind === 'absent')
           return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true, hadNoEffect: isUntouched };
-        if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
-          return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
+        if (job.kind === 'failed' && lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,

@@ -1,0 +1,59 @@
+/** Patches Debian and its relatives. What nodes use too is in `src/stages/debian/` and `src/clients/apt/`. */
+import type { HostShell } from '../../../../clients/core/command.ts';
+import { listPackagesChangedSinceBoot, dpkgAuditQuery } from '../../../../clients/apt/dpkg.ts';
+import {
+  hostTimeQuery,
+  rebootRequiredFileQuery,
+  rebootRequiredPackagesQuery,
+  listPackagesRequiringReboot,
+  uptimeQuery,
+} from '../../../../clients/linux/host.ts';
+import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../../../clients/linux/os-facts.ts';
+import { optionalQuery, runQueries, runQuery, tryQuery } from '../../../../clients/core/query.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
+import { changedServiceFilesQuery } from '../../../../clients/linux/loaded-code.ts';
+import { aptUpdateArgv } from '../../../../clients/apt/apt-get.ts';
+import { installedSourcesQuery } from '../../../../clients/apt/installed-sources.ts';
+import { upgradeArchiveSizesQuery } from '../../../../clients/apt/simulation.ts';
+import { readPartialAptUpgrade } from '../../../debian/partial-upgrade.ts';
+import { readPendingPackages } from '../../../debian/pending-packages.ts';
+import type { PackageManagerDriver, PackageRestartFacts } from '../driver.ts';
+import { refreshMachinePackageListsHandler, upgradeMachineHandler } from './steps.ts';
+
+export const aptDriver: PackageManagerDriver = {
+  family: 'debian',
+  name: 'apt',
+  securityMarks: 'by-repository',
+  restartsServices: true,
+  needsSystemd: true,
+  refreshArgv: aptUpdateArgv(),
+  installedQuery: installedSourcesQuery,
+  upgradeSize: {
+    manualCommand: 'apt-get --print-uris dist-upgrade',
+    read: (hostShell, pending) => tryQuery(hostShell, upgradeArchiveSizesQuery(pending)),
+  },
+  hasHalfInstalledPackages: async (hostShell) => (await runQuery(hostShell, dpkgAuditQuery)) !== '',
+  steps: { refresh: refreshMachinePackageListsHandler, upgrade: upgradeMachineHandler },
+  readPending: readPendingPackages,
+  readPartialUpgrade: readPartialAptUpgrade,
+  readRestartFacts: readDpkgFacts,
+};
+
+async function readDpkgFacts(hostShell: HostShell): Promise<PackageRestartFacts> {
+  const { mark, packages, times, nowMs, uptimeS, kernels, serviceFiles } = await runQueries(hostShell, {
+    mark: rebootRequiredFileQuery,
+    packages: rebootRequiredPackagesQuery,
+    times: kernelAndRebootPackageInstallTimesQuery,
+    nowMs: hostTimeQuery,
+    uptimeS: uptimeQuery,
+    kernels: kernelPackagesQuery,
+    serviceFiles: optionalQuery(changedServiceFilesQuery),
+  });
+  return {
+    rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
+    changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
+    kernels,
+    // No decision depends on these.
+    serviceFiles: valueOrDefault(serviceFiles, []),
+  };
+}
