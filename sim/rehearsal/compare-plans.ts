@@ -1,5 +1,4 @@
 /** Runs discovery and planning on a simulated cluster, to check that a copy leads to the same decisions as the real cluster. */
-import type { Config } from '../../src/config/schema.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import { listBackupWarnings } from '../../src/stages/os-patching/backup/plan-warnings.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
@@ -21,9 +20,11 @@ import { createSimStateFolder } from '../runtime/agent.ts';
 import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getRehearsalStages } from './selected-stages.ts';
-import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
 import { applyReservations } from '../../src/engine/lifecycle/other-runs.ts';
 import type { NodeLimit } from '../../src/model/run/node-limit.ts';
+import { applyRunSpec } from '../../src/engine/lifecycle/set-up-run.ts';
+import { getRunSpec } from '../../src/model/run/run-spec.ts';
+import type { RunConfig } from '../../src/config/run-config.ts';
 
 export interface DiscoveryWithPlan {
   readonly cluster: ClusterState;
@@ -44,7 +45,7 @@ export async function planSimulatedCluster(
     selections,
     reservations,
   }: Pick<Scenario, 'world' | 'ownNode' | 'targets' | 'selections' | 'reservations'> & { readonly startMs?: number },
-  config: Config,
+  config: RunConfig,
 ): Promise<DiscoveryWithPlan> {
   const clock = new VirtualClock(startMs === undefined ? {} : { startMs });
   const random = new SeededRandom(0);
@@ -60,12 +61,12 @@ export async function planSimulatedCluster(
   const stages = getRehearsalStages(omitUndefined({ selections }));
   const site: Runtime = { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages };
   const cluster = await clock.drive(discoverCluster(site));
-  return recordPlanning(withSchedule(applyReservations(site, reservations), config.runSchedule), async (recording) => {
-    const words = config.runSchedule?.targets ?? targets;
+  return recordPlanning(applyRunSpec(applyReservations(site, reservations), getRunSpec(config)), async (recording) => {
+    const words = config.spec?.schedule?.targets ?? targets;
     const limited = words === undefined ? recording : applyTargets(recording, words, [], cluster);
     // The run itself refuses targets that mean nothing.
     const runtime = 'headline' in limited ? recording : limited;
-    const only = runtime.targets?.nodes ?? [];
+    const only = runtime.config.spec?.scope.targets?.nodes ?? [];
     const plan = await clock.drive(buildFullPlan(runtime, cluster, only));
     const findings = runtime.stages.nodes.check(cluster, runtime.config, { only });
     return { cluster, findings: [...findings, ...(await clock.drive(listBackupWarnings(plan, cluster, runtime)))], plan };

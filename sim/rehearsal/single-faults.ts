@@ -20,6 +20,7 @@ import { captureWorldSpec } from '../world/capture-spec.ts';
 import type { World } from '../world/world.ts';
 import { getDrainScope } from '../../src/model/plan/drain-scope.ts';
 import { isShutdownMethod } from '../../src/model/guests/evacuation-method.ts';
+import type { RunConfig } from '../../src/config/run-config.ts';
 
 /** Records, during the fault-free rehearsal, the world at the start of each turn and the running guests at the start of each step. */
 export class TurnStateRecorder {
@@ -190,9 +191,9 @@ const timeoutDivisor = 8;
 const minTimeoutMinutes: Readonly<Record<string, number>> = { fetch: 25, upgrade: 25 };
 
 /** One node's turn needs the settings of a schedule, but not its targets. The result must be valid as a configuration file. */
-function toTopLevelSettings({ runSchedule, ...config }: Config): Config {
+function toTopLevelSettings({ spec, ...config }: RunConfig): Config {
   const usesSecurity = [config, ...Object.values(config.nodes)].some(({ upgrade }) => upgrade === 'security');
-  return runSchedule === undefined || usesSecurity ? config : { ...config, upgrade_also: [] };
+  return spec?.schedule === undefined || usesSecurity ? config : { ...config, upgrade_also: [] };
 }
 
 /** Returns `undefined` if the fault does not apply to the plan of the reduced copy. */

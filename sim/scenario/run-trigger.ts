@@ -14,8 +14,9 @@ import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { applyTargets } from '../../src/engine/targets/limit-runtime.ts';
 import type { RunOptions } from '../../src/engine/lifecycle/execute-run.ts';
 import { findSchedule, hasNamedSchedules, listSchedules } from '../../src/config/schedules.ts';
-import { withSchedule } from '../../src/engine/schedules/apply-schedule.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
+import { applyRunSpec } from '../../src/engine/lifecycle/set-up-run.ts';
+import { specifyRequestedRun } from '../../src/model/run/run-spec.ts';
 
 /**
  * Does what the operator does before a new run. An unfinished run is resumed by the boot unit or an operator, never by the
@@ -49,7 +50,7 @@ async function approveSchedules(site: Runtime, { onApproval }: AgentProcessConte
   if (!hasNamedSchedules(site.config) || (await findUnfinishedRun(store)) !== undefined) return;
   for (const { name, settings, config } of listSchedules(site.config)) {
     if (config.timer !== 'approved-plans' || (await readApproval(store, name)) !== undefined) continue;
-    const plan = await planAsOperator(withSchedule(site, settings), settings?.targets, [], true);
+    const plan = await planAsOperator(applyRunSpec(site, specifyRequestedRun({ schedule: settings })), settings?.targets, [], true);
     if (plan === undefined) continue;
     const digest = await savePlanByDigest(store, plan);
     onApproval?.(plan);
@@ -68,7 +69,7 @@ async function planAsOperator(
   const runtime =
     targets === undefined ? withRebootsOfNamedNodes(site, nodes) : applyTargets(site, targets, nodes, await discoverCluster(site));
   if ('headline' in runtime) return undefined;
-  const only = runtime.targets?.nodes ?? nodes;
+  const only = runtime.config.spec?.scope.targets?.nodes ?? nodes;
   if (refreshes) await refreshPackageLists(runtime, await discoverCluster(site), only, () => undefined);
   return buildFullPlan(runtime, await discoverCluster(site), only);
 }
@@ -104,7 +105,12 @@ async function approveAndChooseTrigger(
   if (approved === undefined) return { kind };
 
   const settings = findSchedule(site.config, processContext.schedule ?? '')?.settings;
-  const plan = await planAsOperator(withSchedule(site, settings), settings?.targets ?? targets, processContext.only, approved === 'stored');
+  const plan = await planAsOperator(
+    applyRunSpec(site, specifyRequestedRun({ schedule: settings })),
+    settings?.targets ?? targets,
+    processContext.only,
+    approved === 'stored',
+  );
   if (plan === undefined) return { kind };
   const digest = await savePlanByDigest(store, plan);
   if (approved === 'shown') {

@@ -1,17 +1,17 @@
 /** Interprets the option `--schedule`. */
-import type { Config } from '../config/schema.ts';
 import { findSchedule } from '../config/schedules.ts';
-import { explainUnknownSchedule } from '../engine/schedules/apply-schedule.ts';
+import { explainUnknownSchedule } from '../engine/schedules/unknown-schedule.ts';
 import type { RunSchedule } from '../model/run/run-schedule.ts';
 import { CommandRefusedError } from './errors.ts';
 import type { NodeAndStageFilterOptions } from './options.ts';
+import type { RunConfig } from '../config/run-config.ts';
 
 /**
  * Returns what the schedule overrides, which is nothing if no name is given or it is the default schedule.
  *
  * @throws CommandRefusedError if there is no such schedule.
  */
-export function getScheduleSettingsOrThrow(config: Config, name: string | undefined): RunSchedule | undefined {
+export function getScheduleSettingsOrThrow(config: RunConfig, name: string | undefined): RunSchedule | undefined {
   if (name === undefined) return undefined;
   const schedule = findSchedule(config, name);
   if (schedule !== undefined) return schedule.settings;

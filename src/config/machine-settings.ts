@@ -15,6 +15,7 @@ import {
 import { parseQuantity } from './parsing/quantity.ts';
 import type { Config } from './sections/top-level.ts';
 import { limitMachineSettings } from './schedules.ts';
+import type { RunConfig } from './run-config.ts';
 
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
 export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
@@ -33,18 +34,18 @@ export type SelectableMachine =
   | { readonly kind: 'host'; readonly node: string }
   | { readonly kind: 'guest'; readonly node: string; readonly guest: SelectableGuest };
 
-type GuestsAndMachinesConfig = Pick<Config, 'guests' | 'machines' | 'runSchedule'>;
+type GuestsAndMachinesConfig = Pick<RunConfig, 'guests' | 'machines' | 'spec'>;
 
 /** Returns the name and settings of every entry under `machines`, except UniFi controllers. */
-export function listConfiguredMachines({ machines }: Pick<Config, 'machines'>): readonly (readonly [string, MachineConfig])[] {
+export function listConfiguredMachines({ machines }: Pick<RunConfig, 'machines'>): readonly (readonly [string, MachineConfig])[] {
   return Object.entries(machines).flatMap(([name, machine]) => (machine.kind === 'unifi' ? [] : [[name, machine] as const]));
 }
 
-export function listUnifiControllers({ machines }: Pick<Config, 'machines'>): readonly (readonly [string, UnifiControllerConfig])[] {
+export function listUnifiControllers({ machines }: Pick<RunConfig, 'machines'>): readonly (readonly [string, UnifiControllerConfig])[] {
   return Object.entries(machines).flatMap(([name, machine]) => (machine.kind === 'unifi' ? [[name, machine] as const] : []));
 }
 
-export function findMachineConfigByVmid(config: Pick<Config, 'machines'>, vmid: number): readonly [string, MachineConfig] | undefined {
+export function findMachineConfigByVmid(config: Pick<RunConfig, 'machines'>, vmid: number): readonly [string, MachineConfig] | undefined {
   return listConfiguredMachines(config).find(([, machine]) => machine.vmid === vmid);
 }
 
@@ -58,7 +59,7 @@ export function isGuestConfiguredForPatching(config: GuestsAndMachinesConfig, gu
   return (findGuestConfigByVmid(config, guest.vmid)?.name ?? guest.name) === guest.name;
 }
 
-export function findMachineConfig(config: Pick<Config, 'machines'>, { node, guest }: MachineId): MachineConfig | undefined {
+export function findMachineConfig(config: Pick<RunConfig, 'machines'>, { node, guest }: MachineId): MachineConfig | undefined {
   return guest === undefined
     ? listConfiguredMachines(config).find(([name]) => name === node)?.[1]
     : findMachineConfigByVmid(config, guest.vmid)?.[1];
@@ -67,7 +68,7 @@ export function findMachineConfig(config: Pick<Config, 'machines'>, { node, gues
 /** A guest that has an entry under `machines` takes nothing from `guests.patch`. */
 export function getGuestSettings(config: GuestsAndMachinesConfig, guest: SelectableGuest): MachineSettings {
   const own = findMachineConfigByVmid(config, guest.vmid)?.[1] ?? resolveGuestPatchSettings(config, guest);
-  return limitMachineSettings(own, config.runSchedule);
+  return limitMachineSettings(own, config.spec?.schedule);
 }
 
 /** Replaces the name, tags and pool that a guest had at the time of the plan with the current ones, if they are all known. */
@@ -80,11 +81,11 @@ export function withCurrentGuest(machine: SelectableMachine, guests: QueryResult
 /** A host without an entry under `machines`, such as a network device, has the default settings. */
 export function getMachineSettings(config: GuestsAndMachinesConfig, machine: SelectableMachine): MachineSettings {
   if (machine.kind === 'guest') return getGuestSettings(config, machine.guest);
-  return limitMachineSettings(findMachineConfig(config, machine) ?? defaultMachineSettings, config.runSchedule);
+  return limitMachineSettings(findMachineConfig(config, machine) ?? defaultMachineSettings, config.spec?.schedule);
 }
 
 /** Returns the configuration with the global settings overridden by those of one machine. */
-export function overrideConfigWithMachineSettings<C extends Pick<Config, 'upgrade' | 'hold_paths'>>(
+export function overrideConfigWithMachineSettings<C extends Pick<RunConfig, 'upgrade' | 'hold_paths'>>(
   config: C,
   { upgrade, hold_paths }: MachineSettings,
 ): C {
@@ -97,12 +98,12 @@ export function overrideConfigWithMachineSettings<C extends Pick<Config, 'upgrad
 }
 
 /** Returns the maximum allowed age of a guest's newest backup, or `undefined` if the configuration does not require a recent backup. */
-export function getMaxBackupAgeMs({ backups }: Pick<Config, 'backups'>): number | undefined {
+export function getMaxBackupAgeMs({ backups }: Pick<RunConfig, 'backups'>): number | undefined {
   return backups.newest === 'any' ? undefined : (parseQuantity(backups.newest, 'minutes') ?? 0) * 60_000;
 }
 
 /** Returns what to clean up in guests and other machines. A global `clean_up: none` overrides `guests.clean_up`. */
-export function getGuestCleanUpMode({ clean_up, guests }: Pick<Config, 'clean_up' | 'guests'>): Config['clean_up'] {
+export function getGuestCleanUpMode({ clean_up, guests }: Pick<RunConfig, 'clean_up' | 'guests'>): Config['clean_up'] {
   return clean_up === 'none' ? 'none' : guests.clean_up;
 }
 

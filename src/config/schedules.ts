@@ -4,6 +4,8 @@ import { defaultScheduleName, type RunSchedule } from '../model/run/run-schedule
 import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
 import type { MachineSettings } from './guest-patching.ts';
+import { amendRunSpec, type RunConfig } from './run-config.ts';
+import type { WithRunSpec } from '../model/run/run-spec.ts';
 
 export interface Schedule {
   readonly name: string;
@@ -12,7 +14,7 @@ export interface Schedule {
   /** What a named schedule overrides. It is missing for the default schedule. */
   readonly settings?: RunSchedule;
   /** The configuration that applies to its runs. */
-  readonly config: Config;
+  readonly config: RunConfig;
 }
 
 /** The time in the packaged `proxroll.timer`. */
@@ -37,13 +39,13 @@ export function listSchedules(config: Config): readonly Schedule[] {
 }
 
 /** Returns the name of the schedule whose settings have been applied to this configuration. */
-export function getAppliedScheduleName({ runSchedule }: Pick<Config, 'runSchedule'>): string {
-  return runSchedule?.name ?? defaultScheduleName;
+export function getAppliedScheduleName({ spec }: WithRunSpec): string {
+  return spec?.schedule?.name ?? defaultScheduleName;
 }
 
 /** Returns the key that decides a setting for the machines without their own: the schedule's if it has one, or else the top-level key. */
-export function getSharedSettingKey({ runSchedule }: Pick<Config, 'runSchedule'>, setting: string): string {
-  return runSchedule !== undefined && setting in runSchedule ? `schedules.${runSchedule.name}.${setting}` : setting;
+export function getSharedSettingKey({ spec }: WithRunSpec, setting: string): string {
+  return spec?.schedule !== undefined && setting in spec.schedule ? `schedules.${spec.schedule.name}.${setting}` : setting;
 }
 
 export function findSchedule(config: Config, name: string): Schedule | undefined {
@@ -51,7 +53,7 @@ export function findSchedule(config: Config, name: string): Schedule | undefined
 }
 
 /** Returns the configuration that applies to a plan or a run with these settings. Targets and stages are applied to the `Runtime`. */
-export function applyRunSchedule(config: Config, schedule: RunSchedule | undefined): Config {
+export function applyRunSchedule(config: Config, schedule: RunSchedule | undefined): RunConfig {
   if (schedule === undefined) return config;
   const { upgrade = config.upgrade, reboot = config.reboot, timer = config.timer } = schedule;
   // The windows say when the owner accepts a disruption, so an edit also applies to a run that has begun.
@@ -64,7 +66,7 @@ export function applyRunSchedule(config: Config, schedule: RunSchedule | undefin
       reboot: keepIfNarrower(rebootsByExtent, own.reboot, schedule.reboot),
     }),
   ]);
-  return { ...config, upgrade, reboot, windows: [...windows], timer, nodes: Object.fromEntries(nodes), runSchedule: schedule };
+  return amendRunSpec({ ...config, upgrade, reboot, windows: [...windows], timer, nodes: Object.fromEntries(nodes) }, { schedule });
 }
 
 /** Applies a schedule's `upgrade` and `reboot` to the settings of a guest or another machine. */

@@ -19,32 +19,22 @@ import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext } from './run-context.ts';
 import type { NodeStepHandlers, MachineStepHandlers } from './steps/step-handler.ts';
-import type { Config } from '../config/sections/top-level.ts';
 import type { Timeline } from '../model/time/age.ts';
 import type { Rollback, RollbackRequest } from '../model/run/rollback.ts';
 import type { HealthProblem } from '../model/run/health.ts';
 import type { RunTargets } from '../model/plan/targets.ts';
-import {
-  isNodeNeverRebooted,
-  isRebootHeldBack,
-  isRebootOnlyConfig,
-  toRebootOnlyConfig,
-  withNodeSettings,
-} from '../config/node-settings.ts';
+import { isRebootHeldBack, isRebootOnlyConfig, withNodeSettings } from '../config/node-settings.ts';
 import type { Obstacle } from '../model/run/obstacle.ts';
 import type { GuestFacts } from '../model/guests/guest.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
 import type { Cause } from '../model/run/cause.ts';
+import type { RunConfig } from '../config/run-config.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
   readonly ports: Ports;
-  readonly config: Config;
+  readonly config: RunConfig;
   readonly stages: Stages;
-  /** The stages selected with `--stage`. All stages run if it is missing. */
-  readonly onlyStages?: readonly string[];
-  /** If this is set, only these machines are planned and patched. */
-  readonly targets?: RunTargets;
   readonly logins?: CredentialsByConfigKey;
   /** Caches the open sessions with web services, under the same keys as `logins`. Without this cache, every request logs in again. */
   readonly sessions?: Map<string, object>;
@@ -73,11 +63,6 @@ export interface Runtime {
   readonly receiverCertificates?: string | undefined;
 }
 
-/** Returns a copy of the runtime in which nothing is installed, and every node reboots once unless it has its own `reboot: never`. */
-export function createRebootOnlyRuntime(runtime: Runtime): Runtime {
-  return { ...runtime, config: toRebootOnlyConfig(runtime.config) };
-}
-
 /** A reboot-only run that names a node reboots it despite its own `reboot: never`, because that is how the administrator finishes the work. */
 export function withRebootsOfNamedNodes(runtime: Runtime, nodes: readonly string[]): Runtime {
   const { config } = runtime;
@@ -90,59 +75,18 @@ export function withoutMaintenanceWindows(runtime: Runtime): Runtime {
   return { ...runtime, config: { ...runtime.config, windows: [] } };
 }
 
-/**
- * Returns a copy of the runtime that drains one node for manual maintenance. The node is judged as if it were about to reboot, and nothing
- * is installed. The administrator has named the node and chosen the time, so its exclusion and the maintenance windows do not apply.
- */
-export function createDrainRuntime(runtime: Runtime, node: string): Runtime {
-  const { config } = withoutMaintenanceWindows(createRebootOnlyRuntime(runtime));
-  return { ...runtime, config: { ...withNodeSettings(config, [node], { patch: undefined, reboot: undefined }), manualNode: node } };
-}
-
-/**
- * Returns a copy of the runtime that takes an update back on one node, and installs nothing else. As with a drain, the node's exclusion and
- * the maintenance windows do not apply. The node boots through its firmware, because nothing should depend on the bad kernel.
- */
-export function createRollbackRuntime(runtime: Runtime, rollback: Rollback): Runtime {
-  const { config } = withoutMaintenanceWindows(runtime);
-  const isKernel = rollback.kind === 'kernel';
-  const needsReboot = isKernel && rollback.runsPreviousKernel !== true;
-  const reboot = isNodeNeverRebooted(config, rollback.node) && !needsReboot ? 'never' : 'when-needed';
-  const defaults = { patch: undefined, reboot: undefined, ...(isKernel ? { reboot_by: undefined } : {}) };
-  return {
-    ...runtime,
-    config: {
-      ...withNodeSettings(config, [rollback.node], defaults),
-      rollback,
-      upgrade: 'none',
-      reboot,
-      ...(isKernel ? { reboot_by: 'normal' } : {}),
-    },
-  };
-}
-
 /** Returns true if `--node` has left out the later stages. A run with targets may have both nodes and other machines. */
-export function isLimitedToNodes({ targets }: Runtime, only: readonly string[]): boolean {
-  return only.length > 0 && targets === undefined;
+export function isLimitedToNodes({ config }: Runtime, only: readonly string[]): boolean {
+  return only.length > 0 && config.spec?.scope.targets === undefined;
 }
 
 export function listStageNames({ nodes, later }: Stages): readonly string[] {
   return [nodes.name, ...later.map(({ name }) => name)];
 }
 
-/** Returns a copy of the runtime that runs only the named stages. */
-export function restrictRuntimeToStages(runtime: Runtime, names: readonly string[]): Runtime {
-  const { nodes, later } = runtime.stages;
-  const selection = {
-    nodes: names.includes(nodes.name) ? nodes : excludeAllNodes(nodes),
-    later: later.filter(({ name }) => names.includes(name)),
-  };
-  return { ...runtime, stages: selection, onlyStages: names };
-}
-
 /** Disables the node stage by excluding every node. The stage itself has to stay, because it also reads the cluster state. */
 export function excludeAllNodes(nodes: NodePatchStage): NodePatchStage {
-  const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config =>
+  const withAllExcluded = (config: RunConfig, { nodes: all }: Pick<ClusterState, 'nodes'>): RunConfig =>
     withNodeSettings(
       config,
       all.map(({ name }) => name),
@@ -178,7 +122,7 @@ export interface MachinePatchStage {
   /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */
   plan(runtime: Runtime, cluster: ClusterState): Promise<StagePlan>;
   /** Returns the titles of the machines configured for this stage without contacting them, or `undefined` if they cannot be determined. */
-  listConfiguredMachines?(config: Config, cluster: ClusterState): readonly string[] | undefined;
+  listConfiguredMachines?(config: RunConfig, cluster: ClusterState): readonly string[] | undefined;
   /** Reads the pending updates of the stage's machines for monitoring. Unreachable machines are omitted. */
   readPatchStatus?(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]>;
   /** True if the stage changes the nodes or their network, so that it waits while another run has reserved the nodes. */
@@ -186,7 +130,7 @@ export interface MachinePatchStage {
   /** The command that prints example configuration for this stage's machines. */
   readonly configHintCommand?: string;
   /** Returns how many machines may be patched at once. The default is four. */
-  getMaxConcurrency?(config: Config): number;
+  getMaxConcurrency?(config: RunConfig): number;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
   findSkipReason?(machinePlan: MachinePlan, context: RunContext): Cause | string | undefined;
   /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */
@@ -290,11 +234,11 @@ export interface NodePatchStage {
    * @param previous - An earlier state from the same run, whose expensive results are reused.
    */
   discover(runtime: Runtime, previous?: ClusterState): Promise<ClusterState>;
-  check(cluster: ClusterState, config: Config, selection: PreflightCheckScope): readonly Finding[];
+  check(cluster: ClusterState, config: RunConfig, selection: PreflightCheckScope): readonly Finding[];
   /** Decides what a run of the timer leaves out so that nothing blocks it. The list is empty if that is not possible. */
   decideLimits(
     cluster: ClusterState,
-    config: Config,
+    config: RunConfig,
     selection: PreflightCheckScope,
     refreshFailures?: readonly Finding[],
   ): readonly NodeLimit[];
@@ -303,9 +247,9 @@ export interface NodePatchStage {
   /** Finds out what a rollback would take back, without changing anything. A finding says why it is not possible. */
   resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding>;
   /** Predicts where the guests run, and which nodes are in service, once the changes have been reverted. */
-  predictStateAfterRevert(cluster: ClusterState, config: Config, changes: readonly TemporaryChange[]): ClusterState;
+  predictStateAfterRevert(cluster: ClusterState, config: RunConfig, changes: readonly TemporaryChange[]): ClusterState;
   /** Lists the commands that refresh the package lists on the selected nodes. */
-  listRefreshes(cluster: ClusterState, config: Config, only: readonly string[]): readonly PackageListRefresh[];
+  listRefreshes(cluster: ClusterState, config: RunConfig, only: readonly string[]): readonly PackageListRefresh[];
   /**
    * Refreshes the package lists and waits for transient blockers to clear.
    *
@@ -318,7 +262,7 @@ export interface NodePatchStage {
    *
    * @param only - The nodes selected with `--node`. An empty list means all.
    */
-  plan(cluster: ClusterState, config: Config, only: readonly string[]): Plan;
+  plan(cluster: ClusterState, config: RunConfig, only: readonly string[]): Plan;
   /**
    * Patches the nodes, skipping the steps that the journal records as done.
    *

@@ -8,6 +8,9 @@ import type { AcceptableFinding, AcceptedFinding, FindingKey } from '../model/ru
 import type { Finding } from '../model/run/finding.ts';
 import type { RunTrigger } from './admission.ts';
 
+/** A subcommand that takes `--accept`. */
+export type AcceptingCommand = 'run' | `run ${string}` | 'resume' | `drain ${string}` | `rollback ${string}`;
+
 /** Quorum, HA fencing and proxroll's own view of the cluster depend on these units. */
 const essentialUnit = /^(corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|watchdog-mux|pvestatd)\.service$/;
 /** An `--accept` id passes through a shell and a systemd environment file, so the names in it may contain only these characters. */
@@ -46,7 +49,7 @@ function formatNames({ names }: FindingKey): readonly string[] {
 export function applyAcceptances(
   findings: readonly Finding[],
   acceptedIds: readonly string[],
-  command: 'run' | `run ${string}` | 'resume' | `drain ${string}` | `rollback ${string}`,
+  command: AcceptingCommand,
 ): readonly Finding[] {
   return findings.map((finding) => {
     const id = getAcceptanceId(finding);

@@ -12,7 +12,7 @@ import { listPlanWidenings, type PlanComparison, type PlanWidening } from './pla
 import { isDisruptionCovered, listDisruptedGuests } from '../model/plan/disrupted-guests.ts';
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../model/run/node-limit.ts';
 import { formatShortList } from '../model/text/format.ts';
-import type { Config } from '../config/schema.ts';
+import type { RunConfig } from '../config/run-config.ts';
 
 export type ApprovalSettings = PlanComparison['config'];
 
@@ -58,8 +58,8 @@ export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: Appro
  * Leaves out the drain and reboot of the first node that would interrupt a further guest. The later nodes are judged on the reduced plan,
  * in which that guest does not move to them.
  */
-export function findUnapprovedNodeLimit(plan: Plan, config: Pick<Config, 'approvedPlan' | 'nodeLimits'>): NodeLimit | undefined {
-  const { approvedPlan } = config;
+export function findUnapprovedNodeLimit(plan: Plan, config: Pick<RunConfig, 'spec' | 'nodeLimits'>): NodeLimit | undefined {
+  const approvedPlan = config.spec?.approval?.plan;
   if (approvedPlan === undefined) return undefined;
   const announced = [...approvedPlan.nodePlans, ...(approvedPlan.machines ?? [])].flatMap(listDisruptedGuests);
   for (const turn of plan.nodePlans) {

@@ -1,5 +1,4 @@
 /** Decides which guests can serve as canaries, and which updates each of them can try. */
-import type { Config } from '../config/schema.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../model/guests/guest.ts';
@@ -7,6 +6,8 @@ import type { PackageSet } from '../model/packages/package-set.ts';
 import type { PackageVersion } from '../model/plan/step.ts';
 import { filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from './canary-results.ts';
 import { isGuestInDrainScope, type DrainScope } from '../model/plan/drain-scope.ts';
+import { getPurpose } from '../model/run/run-spec.ts';
+import type { RunConfig } from '../config/run-config.ts';
 
 export type Canary =
   | { readonly state: 'running'; readonly guest: GuestFacts }
@@ -14,7 +15,7 @@ export type Canary =
   | { readonly state: 'unusable'; readonly vmid: number; readonly kind?: GuestKind; readonly why: string };
 
 /** Looks up the configured canaries. The name must match too, because VMIDs get reused. */
-export function listCanaries(cluster: Pick<ClusterState, 'guests'>, config: Pick<Config, 'guests'>): readonly Canary[] {
+export function listCanaries(cluster: Pick<ClusterState, 'guests'>, config: Pick<RunConfig, 'guests'>): readonly Canary[] {
   return Object.entries(config.guests.canaries).map(([key, name]): Canary => {
     const vmid = Number(key);
     if (!cluster.guests.known) return { state: 'unusable', vmid, why: `the guests cannot be listed: ${cluster.guests.why}` };
@@ -41,8 +42,8 @@ export interface CanaryTrial {
 }
 
 /** Lists the canaries that can try updates on this node: those that run on it now, and will again after its upgrade. */
-export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config: Config): readonly CanaryTrial[] {
-  if (config.rollback !== undefined) return [];
+export function listCanaryTrials(turn: CanaryTurn, cluster: ClusterState, config: RunConfig): readonly CanaryTrial[] {
+  if (getPurpose(config).kind === 'node-rollback') return [];
   return listCanaries(cluster, config).flatMap((canary) => {
     if (canary.state !== 'running' || canary.guest.node !== turn.node) return [];
     const { guest } = canary;

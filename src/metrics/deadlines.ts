@@ -1,27 +1,27 @@
 /** Adds to pending work the time by which a scheduled run should have done it. The alerts about that work wait until then. */
 import { listSchedules, type Schedule } from '../config/schedules.ts';
-import type { Config } from '../config/schema.ts';
 import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { ClusterMetrics, WorkDeadline } from '../model/metrics.ts';
 import { unknownValue } from '../model/query-result.ts';
 import { findNextStartMs } from '../model/time/schedule-times.ts';
+import type { RunConfig } from '../config/run-config.ts';
 
 /** A run has this long after its start, as it has before its schedule becomes stale. */
 const graceMs = 86_400_000;
 
 type PendingWork = Omit<WorkDeadline, 'atMs'> & { readonly sinceMs: number | undefined };
 
-const doesWork: Readonly<Record<WorkDeadline['work'], (config: Config) => boolean>> = {
+const doesWork: Readonly<Record<WorkDeadline['work'], (config: RunConfig) => boolean>> = {
   security: ({ upgrade }) => upgrade !== 'none',
   reboot: ({ reboot }) => reboot !== 'never',
-  'update-command': ({ upgrade, runSchedule }) => upgrade !== 'none' && runSchedule?.upgrade !== 'security',
+  'update-command': ({ upgrade, spec }) => upgrade !== 'none' && spec?.schedule?.upgrade !== 'security',
 };
 
 /** Work that no schedule does gets no deadline. */
 export function addDeadlinesToMetrics(
   metrics: ClusterMetrics,
-  config: Config,
+  config: RunConfig,
   cluster: Pick<ClusterState, 'guests'> | undefined,
 ): ClusterMetrics {
   const known = { nodes: metrics.nodes.map(({ node }) => ({ name: node })), guests: cluster?.guests ?? unknownValue('not read') };

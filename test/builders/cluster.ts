@@ -1,5 +1,5 @@
 /** Builders for test data. The defaults describe a healthy, quorate three-node cluster, so each test states only what overrides. */
-import { configSchema, type Config } from '../../src/config/schema.ts';
+import { configSchema } from '../../src/config/schema.ts';
 import { gib } from '../../src/model/text/format.ts';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../../src/model/guests/guest.ts';
 import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
@@ -15,6 +15,7 @@ import type {
   ClusterState,
   StorageFacts,
 } from '../../src/model/cluster/cluster-state.ts';
+import type { RunConfig } from '../../src/config/run-config.ts';
 
 /** The time at which the test data was observed: 2025-09-22 10:00 UTC. */
 export const takenAtMs = Date.UTC(2025, 8, 22, 10);
@@ -22,7 +23,7 @@ export const takenAtMs = Date.UTC(2025, 8, 22, 10);
 type Input<T> = { readonly [K in keyof T]?: T[K] | undefined };
 
 /** Builds the configuration that a file with only these keys would produce. */
-export function config(keys: unknown = {}): Config {
+export function config(keys: unknown = {}): RunConfig {
   return configSchema.parse(keys);
 }
 

@@ -13,9 +13,9 @@ import {
   limitMachineSettings,
   listSchedules,
 } from '../../src/config/schedules.ts';
-import type { Config } from '../../src/config/schema.ts';
+import type { RunConfig } from '../../src/config/run-config.ts';
 
-function parse(text: string): Config {
+function parse(text: string): RunConfig {
   const loaded = parseConfigText(text, 'c');
   return 'config' in loaded ? loaded.config : assert.fail(loaded.problems.map(formatConfigProblem).join('\n'));
 }
@@ -82,7 +82,7 @@ machines: { nas: { kind: linux, host: 192.0.2.5, ${own} } }`),
     for (const { upgrade = config.upgrade, reboot = 'when-needed' } of settings) assert.equal(`${upgrade} ${reboot}`, expected);
   });
 
-const getScheduleConfig = (config: Config, name: string): Config => (findSchedule(config, name) ?? assert.fail()).config;
+const getScheduleConfig = (config: RunConfig, name: string): RunConfig => (findSchedule(config, name) ?? assert.fail()).config;
 
 test('knows whether there are named schedules', () =>
   assert.deepEqual([hasNamedSchedules(parse('schedule: sat 04:00')), hasNamedSchedules(parse(nightly))], [false, true]));

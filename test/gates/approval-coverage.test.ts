@@ -17,6 +17,7 @@ import {
   buildTestNodePlan,
   buildTestPlan,
 } from '../builders/plans.ts';
+import { withSpec } from '../builders/run-spec.ts';
 
 const node = (changes: Partial<NodePlan>, ...kinds: readonly string[]): Plan =>
   buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: kinds.map((kind) => buildNodeStep(kind)), ...changes })] });
@@ -158,7 +159,9 @@ test('a node that would interrupt a further guest loses its reboot, and then its
   const reboot = { nodes: ['pve2'], skips: 'reboot', headline, evidence: '', advice: remedy } as const;
   const turn = { ...reboot, skips: 'node' } as const;
   assert.deepEqual(
-    [[], [reboot], [turn]].map((nodeLimits) => findUnapprovedNodeLimit(stoppingDb, { approvedPlan, nodeLimits })),
+    [[], [reboot], [turn]].map((nodeLimits) =>
+      findUnapprovedNodeLimit(stoppingDb, { ...withSpec({ approval: { plan: approvedPlan } }), nodeLimits }),
+    ),
     [reboot, turn, undefined],
   );
 });
@@ -166,7 +169,7 @@ test('a node that would interrupt a further guest loses its reboot, and then its
 test('limits no node without an approval, for an announced interruption, or if the node itself is unapproved', () => {
   assert.equal(findUnapprovedNodeLimit(stoppingDb, {}), undefined);
   for (const approvedPlan of [stoppingDb, node({ node: 'pve1' })])
-    assert.equal(findUnapprovedNodeLimit(stoppingDb, { approvedPlan }), undefined);
+    assert.equal(findUnapprovedNodeLimit(stoppingDb, withSpec({ approval: { plan: approvedPlan } })), undefined);
 });
 
 test('a limit must leave work, now or for a retry', () => {

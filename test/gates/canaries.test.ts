@@ -9,6 +9,7 @@ import {
 } from '../../src/gates/canaries.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { clusterState, config, guest, node, packageSet } from '../builders/cluster.ts';
+import { forRollback } from '../builders/run-spec.ts';
 
 const qemu = packageSet('pve-qemu-kvm');
 const newQemu = { name: 'pve-qemu-kvm', version: '1.1' };
@@ -99,5 +100,8 @@ test('offers a rollback only for the suspects that a run has installed', () => {
 test('a rollback tries no canary', () => {
   const rollback = { kind: 'kernel', node: 'pve2', to: '6.14.8-2-pve', from: '6.17.2-1-pve', rejects: [] } as const;
   const turn = { node: 'pve2', set: qemu, drainScope: 'all', awaited: [] } as const;
-  assert.deepEqual(listCanaryTrials(turn, clusterState({ guests: [db] }), { ...config({ guests: { canaries } }), rollback }), []);
+  assert.deepEqual(
+    listCanaryTrials(turn, clusterState({ guests: [db] }), { ...config({ guests: { canaries } }), ...forRollback(rollback) }),
+    [],
+  );
 });

@@ -11,6 +11,7 @@ import type { Rollback } from '../../src/model/run/rollback.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
 import { deferRebootBlockers } from '../../src/stages/pve/checks/rollback-checks.ts';
 import { cluster, clusterState, config, guest, node, quorum, standaloneNodeState } from '../builders/cluster.ts';
+import { forRollback } from '../builders/run-spec.ts';
 
 const rollback: Rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [] };
 const ofPackage: Rollback = { kind: 'package', node: 'pve2', name: 'a', from: '2', to: '1', chosen: ['a=1'], rejects: [] };
@@ -19,7 +20,7 @@ const silent: NodeFacts['host'] = { answered: false, code: 'unreachable', why: '
 
 function check(state: ClusterState, what: Rollback = rollback): readonly Finding[] {
   const scope = { when: 'before-node', node: 'pve2', run: 'run', temporaryChanges: [], reboots: true } as const;
-  const findings = runPreflightChecks(state, { ...config(), rollback: what }, scope).filter(({ check: name }) => name !== 'lock');
+  const findings = runPreflightChecks(state, { ...config(), ...forRollback(what) }, scope).filter(({ check: name }) => name !== 'lock');
   assert.doesNotMatch(
     findings.flatMap(({ subject, advice }) => (subject === 'pve2' ? [advice] : [])).join(),
     /osd out|zpool replace|delnode/,
@@ -153,7 +154,7 @@ test('a node counts as outside the cluster only if it answers, and the local nod
 test('without quorum the rollback is refused, with the steps that bring the node back', () => {
   const nodes = [node('pve1'), node('pve2', { online: false })];
   const state = clusterState({ nodes, membership: cluster(quorum(nodes)), guests: [] });
-  const findings = deferRebootBlockers(check(state), state, { ...config(), rollback });
+  const findings = deferRebootBlockers(check(state), state, { ...config(), ...forRollback(rollback) });
   assert.deepEqual(
     findings.map(({ severity, advice }) => [severity, advice]),
     [
@@ -175,7 +176,7 @@ test('a kernel is rejected and pinned despite what forbids only the reboot, but 
     advice: 'a',
   }));
   const listRefusals = (what: Rollback) =>
-    deferRebootBlockers(findings, clusterState(), { ...config(), rollback: what }).flatMap((it) =>
+    deferRebootBlockers(findings, clusterState(), { ...config(), ...forRollback(what) }).flatMap((it) =>
       isBlockingFinding(it) ? [it.check] : [],
     );
   assert.deepEqual(listRefusals(rollback), ['next-boot', 'lock', 'dpkg']);

@@ -35,14 +35,7 @@ import {
   watchForChangedRun,
 } from '../../engine/journal/stored-runs.ts';
 import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
-import {
-  createDrainRuntime,
-  createRebootOnlyRuntime,
-  restrictRuntimeToStages,
-  listStageNames,
-  withoutMaintenanceWindows,
-  type Runtime,
-} from '../../engine/runtime.ts';
+import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.ts';
@@ -87,7 +80,6 @@ import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { withApprovedVersions } from '../../engine/planning/approved-versions.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
-import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
 import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -103,14 +95,18 @@ import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readScheduleQueue } from '../../engine/schedules/queue.ts';
 import { listRetries } from '../../engine/schedules/retries.ts';
 import { readClusterHoldFile } from '../../engine/safety/cluster-hold.ts';
-import { withoutCompletedMachines } from '../../engine/schedules/retry-scope.ts';
+import { applyRunSpec } from '../../engine/lifecycle/set-up-run.ts';
+import { specifyRequestedRun, type RunSpec } from '../../model/run/run-spec.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
-  const base = globals.drain === undefined ? fullRuntime : createDrainRuntime(fullRuntime, globals.drain);
-  const adjusted = globals.rebootOnly === true ? createRebootOnlyRuntime(base) : base;
-  const selected = globals.stages === undefined ? adjusted : limitToNamedStages(adjusted, globals.stages);
-  const runtime = { ...selected, redact, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
+  assertStagesExist(fullRuntime, globals.stages);
+  // The service starts from this runtime, because the engine decides which specification applies.
+  const base = { ...fullRuntime, redact, ...omitUndefined({ previewAcceptedIds: globals.accept }) };
+  const requested = omitUndefined({ stages: globals.stages, rebootOnly: globals.rebootOnly });
+  const specify = (name?: string, completedMachines?: readonly string[]): RunSpec =>
+    specifyRequestedRun({ ...requested, drain: globals.drain, completedMachines, schedule: getScheduleSettingsOrThrow(base.config, name) });
+  const runtime = applyRunSpec(base, specify());
   const { store, shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
   /** Finds the run that this process has started, resumed or cancelled, even if it is already over. */
@@ -118,13 +114,16 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   /** Holds the id of the run that this process has asked a rollback to end. What it did before the handover is not shown. */
   let replacedRun: string | undefined;
   let requestedRun: string | undefined;
-  // The service gets the runtime without a schedule, because the engine decides which one applies.
-  const forSchedule = (name = globals.schedule): Runtime => withSchedule(runtime, getScheduleSettingsOrThrow(runtime.config, name));
+  const forSchedule = (name = globals.schedule): Runtime => applyRunSpec(base, specify(name));
   /** Leaves out what the paused runs reserve, if the new run could begin beside them. */
-  const forNewRun = async (name = globals.schedule, by: RunTrigger['kind'] = 'operator'): Promise<Runtime> => {
+  const forNewRun = async (
+    name = globals.schedule,
+    by: RunTrigger['kind'] = 'operator',
+    completed?: readonly string[],
+  ): Promise<Runtime> => {
     const paused = name === undefined ? [] : listUnfinished(await actions.readRuns());
     const passed = paused.some((state) => actions.isHeldUpBy(state, name, by)) ? [] : paused;
-    return withSchedule(withReservations(runtime, passed), getScheduleSettingsOrThrow(runtime.config, name));
+    return applyRunSpec(withReservations(base, passed), specify(name, completed));
   };
   const metricsActions = createMetricsActions(runtime, isServiceActive, dependencies);
   const actions: CliActions = {
@@ -166,7 +165,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       aheadMs,
       onRefresh,
     }) => {
-      const scheduled = withoutCompletedMachines(await forNewRun(schedule, trigger.kind), completedMachines);
+      const scheduled = await forNewRun(schedule, trigger.kind, completedMachines);
       const config = aheadMs === undefined ? scheduled.config : { ...scheduled.config, plannedStartMs: clock.now() + aheadMs };
       const planning = await withKernelPolicy(withoutMaintenanceWindows({ ...scheduled, config }), trigger, undefined, aheadMs);
       const approved = asApproved ? await withApprovedVersions(planning, trigger) : planning;
@@ -247,7 +246,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
             options,
             await findBlockingRun(actions, globals.schedule),
           )
-        : executeRunInProcess(runtime, options, {
+        : executeRunInProcess(base, options, {
+            requested,
             stop: getStopSignal(),
             listener,
             redact,
@@ -418,15 +418,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
   }
 }
 
-/**
- * Restricts the run to the stages named on the command line.
- *
- * @throws CommandRefusedError if a stage does not exist.
- */
-function limitToNamedStages(runtime: Runtime, names: readonly string[]): Runtime {
+/** @throws CommandRefusedError if the command line names a stage that does not exist. */
+function assertStagesExist(runtime: Runtime, names: readonly string[] = []): void {
   const known = listStageNames(runtime.stages);
   const unknownName = names.find((name) => !known.includes(name));
   if (unknownName !== undefined)
     throw new CommandRefusedError(`there is no stage ${unknownName}`, '', `give one of: ${known.map(formatStageName).join(', ')}`);
-  return restrictRuntimeToStages(runtime, names);
 }

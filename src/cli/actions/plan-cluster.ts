@@ -30,6 +30,7 @@ import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
 import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval-coverage.ts';
 import { readUsedTargets } from '../../engine/targets/used-targets.ts';
+import { getRunSpec } from '../../model/run/run-spec.ts';
 
 /** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
@@ -99,7 +100,7 @@ export async function planWithTimerLimits(runtime: Runtime, buildPlan: (runtime:
   const planned = await buildPlan(runtime);
   const limits = await predictTimerLimits(runtime, planned);
   if (limits.length > 0) return planWithTimerLimits(limitRuntime(runtime, limits), buildPlan);
-  const { approvedPlan } = runtime.config;
+  const approvedPlan = runtime.config.spec?.approval?.plan;
   const unapproved = findUnapprovedNodeLimit(planned.plan, runtime.config);
   if (approvedPlan !== undefined && unapproved !== undefined) {
     const reduced = await planWithTimerLimits(limitRuntime(runtime, [unapproved]), buildPlan);
@@ -124,7 +125,7 @@ export async function discoverClusterAndBuildPlan(
   runtime: Runtime,
   {
     nodes,
-    targets = runtime.config.runSchedule?.targets ?? [],
+    targets = runtime.config.spec?.schedule?.targets ?? [],
   }: { readonly nodes: readonly string[]; readonly targets?: readonly string[] | undefined },
   onRefresh?: (machines: number) => void,
 ): Promise<PlanResult> {
@@ -132,16 +133,17 @@ export async function discoverClusterAndBuildPlan(
   const names = initialState.nodes.map((node) => node.name);
   const missing = nodes.filter((node) => !names.includes(node));
   if (missing.length > 0) throw createUnknownNodeError(missing, names);
-  if (nodes.length > 0 && runtime.onlyStages?.includes(runtime.stages.nodes.name) === false)
+  const { stages } = getRunSpec(runtime.config).scope;
+  if (nodes.length > 0 && stages?.includes(runtime.stages.nodes.name) === false)
     throw new CommandRefusedError(
-      `--node selects nodes, but --stage ${runtime.onlyStages.join(' --stage ')} does not patch nodes`,
+      `--node selects nodes, but --stage ${stages.join(' --stage ')} does not patch nodes`,
       '',
       'use either --node or --stage, but not both',
     );
   if (targets.length === 0) return checkAndPlan(withRebootsOfNamedNodes(runtime, nodes), initialState, nodes, onRefresh);
   const limited = applyTargets(runtime, targets, nodes, initialState, await readUsedTargets(runtime));
   if ('headline' in limited) throw new CommandRefusedError(limited.headline, limited.evidence, limited.advice);
-  return checkAndPlan(limited, initialState, limited.targets.nodes, onRefresh);
+  return checkAndPlan(limited, initialState, getRunSpec(limited.config).scope.only, onRefresh);
 }
 
 async function checkAndPlan(

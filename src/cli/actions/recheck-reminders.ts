@@ -3,7 +3,6 @@ import { findSchedule } from '../../config/schedules.ts';
 import { readRun } from '../../engine/journal/stored-runs.ts';
 import { readApproval } from '../../engine/planning/approval.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
 import { describePausedRun } from '../../engine/schedules/holding-run.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
@@ -16,6 +15,8 @@ import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from './plan-cluster.ts';
 import { readNextAttempt, type NextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
+import { applyRunSpec } from '../../engine/lifecycle/set-up-run.ts';
+import { specifyRequestedRun } from '../../model/run/run-spec.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -72,7 +73,7 @@ async function wasApprovedTooLate({ ports: { store } }: Runtime, alert: Alert, n
 }
 
 async function listBlockers(base: Runtime, schedule: string): Promise<readonly Finding[]> {
-  const runtime = toReadOnlyRuntime(withSchedule(base, findSchedule(base.config, schedule)?.settings));
+  const runtime = toReadOnlyRuntime(applyRunSpec(base, specifyRequestedRun({ schedule: findSchedule(base.config, schedule)?.settings })));
   const { findings } = await discoverClusterAndBuildPlan(runtime, { nodes: [] });
   // The window need not be open at the time of a reminder.
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && finding.check !== 'window');

@@ -20,12 +20,14 @@ export async function executeRunInProcess(
   options: StartRunOptions,
   {
     stop,
+    requested,
     requester,
     listener,
     redact,
     warn,
   }: Pick<CliActionDependencies, 'listener' | 'redact' | 'warn'> & {
     readonly stop: AbortSignal;
+    readonly requested: Pick<RunOptions, 'stages' | 'rebootOnly'>;
     readonly requester: Pick<RunOptions, 'by' | 'reason' | 'isDirectStart' | 'refreshed' | 'run'>;
   },
 ): Promise<RunCommandOutcome> {
@@ -36,6 +38,7 @@ export async function executeRunInProcess(
   const outcome = await startOrResumeRun(
     { ...runtime, flushNotifications: () => listener.waitForPending() },
     {
+      ...requested,
       only: options.nodes,
       trigger: options.trigger,
       // A command whose start came to nothing may have left its user and reason behind.

@@ -1,7 +1,6 @@
 /** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { z } from 'zod';
 import { redundancySystems } from '../../model/cluster/storage-redundancy.ts';
-import type { RunSchedule } from '../../model/run/run-schedule.ts';
 import { certificateSchema } from './certificates.ts';
 import { exportersSchema, prometheusSchema } from './exporters.ts';
 import { holdPathsSchema, machineSchema } from './machines.ts';
@@ -14,14 +13,8 @@ import { booleanKey, enumKey, integerKey, unlimited } from './key-builders.ts';
 import { attemptsSchema, deadlinesSchema, limitsSchema } from './limits.ts';
 import { hooksSchema } from './hooks.ts';
 import { alertmanagerSchema } from './alertmanager.ts';
-import type { Rollback } from '../../model/run/rollback.ts';
-import type { KernelWaitPolicy } from '../../model/cluster/kernel-waits.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
-import type { ApprovedVersions } from '../../model/packages/approved-versions.ts';
-import type { Reservation } from '../../model/run/reservation.ts';
-import type { NodeLimit } from '../../model/run/node-limit.ts';
-import type { Plan } from '../../model/plan/plan.ts';
 
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
@@ -303,27 +296,4 @@ function findTimeZoneByCity(city: string): string | undefined {
   return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));
 }
 
-type WithRunPurpose = {
-  /** The node that `proxroll drain` empties. The engine sets this for a drain run; it is not a key of the configuration file. */
-  readonly manualNode?: string;
-  /** The start of the run that an advance notice is planned for. The holds of that time apply. */
-  readonly plannedStartMs?: number;
-  /** Which waits for new kernels apply. The engine sets this from the trigger of a run. */
-  readonly kernelPolicy?: KernelWaitPolicy;
-  /** The only versions that may be installed. The engine sets this for a run under an approval. */
-  readonly approvedVersions?: ApprovedVersions;
-  /** The plan that the run keeps to. It leaves out any further work on guests and other machines. */
-  readonly approvedPlan?: Plan;
-  /** What `proxroll rollback` takes back. The engine sets this too. */
-  readonly rollback?: Rollback;
-  /** What other runs have reserved while they are paused. */
-  readonly reservations?: readonly Reservation[];
-  /** The work on nodes that a run of the timer leaves out. */
-  readonly nodeLimits?: readonly NodeLimit[];
-  /** If this is set, the run is a retry by the timer, and leaves out these machines. */
-  readonly completedMachines?: readonly string[];
-  /** The named schedule whose settings have been applied. */
-  readonly runSchedule?: RunSchedule;
-};
-
-export type Config = z.infer<typeof keysSchema> & WithConfigSource & WithRunPurpose;
+export type Config = z.infer<typeof keysSchema> & WithConfigSource;

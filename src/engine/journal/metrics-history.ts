@@ -7,6 +7,7 @@ import { getRunCounter } from './counter.ts';
 import type { RunState } from './run-state.ts';
 import { listRuns, readRun } from './stored-runs.ts';
 import { getRunOutcome } from './outcome.ts';
+import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 /** The counter of the run that a time comes from. Releases up to 0.4.0 did not store it. */
 const runCounter = z.number().optional();
@@ -57,7 +58,7 @@ export async function writeMetricsHistory(store: StateStore, history: MetricsHis
 /** Records when each node was patched and when a run last succeeded. */
 export function addRunToMetricsHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   // A drain or a rollback patches nothing, so it must not hide that no patch run has succeeded for a while.
-  if (state.manualNode !== undefined || state.rollback !== undefined) return before;
+  if (isIntervention(readStoredPurpose(state))) return before;
   const counter = getRunCounter(state);
   const nodes = { ...before.nodes };
   for (const done of state.nodesDone) {

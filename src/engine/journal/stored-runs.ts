@@ -188,19 +188,12 @@ export async function removeResumeMarker(store: StateStore): Promise<void> {
   await store.remove(markerPath);
 }
 
-/**
- * Removes the resume marker file if it was left behind by a run that has already finished or paused. With a stale marker,
- * `proxroll-resume.service` would start a new run after the next boot, or resume a run that is waiting for an operator.
- *
- * @returns The run whose marker was removed.
- */
-export async function removeStaleResumeMarker(store: StateStore): Promise<RunState | undefined> {
+/** Returns the run that the resume marker names, if it has paused or ended. Its process then died before it could remove the marker. */
+export async function findRunOfStaleMarker(store: StateStore): Promise<RunState | undefined> {
   const run = await readResumeMarker(store);
   if (run === undefined) return undefined;
   const found = await readRun(store, run);
-  if (!found.readable || found.state.phase === 'running') return undefined;
-  await removeResumeMarker(store);
-  return found.state;
+  return found.readable && found.state.phase !== 'running' ? found.state : undefined;
 }
 
 export interface RunRetention {

@@ -7,9 +7,11 @@ import type { Rollback, RollbackRequest } from '../../model/run/rollback.ts';
 import { describeTemporaryChange, getTemporaryChangeId } from '../../model/run/temporary-change.ts';
 import { findUnfinishedRun } from '../journal/stored-runs.ts';
 import { listGuestsRestartedByMoves } from '../planning/disrupted-guests.ts';
-import { createRollbackRuntime, type Runtime } from '../runtime.ts';
+import type { Runtime } from '../runtime.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';
 import { buildFullPlan } from './build-plan.ts';
+import { applyRunSpec } from './set-up-run.ts';
+import { specifyIntervention, type RunSpec } from '../../model/run/run-spec.ts';
 
 export interface PlannedRollback {
   readonly rollback: Rollback;
@@ -18,10 +20,10 @@ export interface PlannedRollback {
   readonly plan: Plan;
 }
 
-/** Returns the runtime with which the rollback is planned and executed, or the finding that refuses it. */
-export async function prepareRollback(runtime: Runtime, request: RollbackRequest): Promise<Runtime | Finding> {
+/** Returns the specification of the rollback, or the finding that refuses it. */
+export async function specifyRollback(runtime: Runtime, request: RollbackRequest): Promise<RunSpec | Finding> {
   const result = await runtime.stages.nodes.resolveRollback(runtime, request);
-  return 'check' in result ? result : createRollbackRuntime(runtime, result);
+  return 'check' in result ? result : specifyIntervention({ kind: 'node-rollback', rollback: result });
 }
 
 /**
@@ -38,7 +40,7 @@ export async function planRollback(
   const { nodes } = base.stages;
   const rollback = await nodes.resolveRollback(base, request);
   if ('check' in rollback) return rollback;
-  const runtime = createRollbackRuntime(base, rollback);
+  const runtime = applyRunSpec(base, specifyIntervention({ kind: 'node-rollback', rollback }));
   const { config } = runtime;
   const only = [rollback.node];
   const observed = await nodes.discover(runtime);

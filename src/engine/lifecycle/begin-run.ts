@@ -12,7 +12,6 @@ import type { Journal } from '../journal/journal.ts';
 import { clearLastStartAttemptForRun } from './last-start.ts';
 import { formatLockHolder, acquireClusterLock, type ClusterLockAttemptResult } from './cluster-lock.ts';
 import type { Runtime } from '../runtime.ts';
-import type { RunState } from '../journal/run-state.ts';
 import { collectAcceptancesAtStart } from '../safety/acceptances.ts';
 import { pauseWithoutClusterLock } from './pause-without-lock.ts';
 import { releaseLockOfEndedDrain } from './orphaned-drain.ts';
@@ -23,6 +22,8 @@ import { beginJournal } from './begin-journal.ts';
 import { pruneRuns } from '../records/prune-runs.ts';
 import { toNodeLimitEvent } from '../planning/node-limits.ts';
 import { redactRunEvent } from '../../model/run/redact-event.ts';
+import { getRunSpec } from '../../model/run/run-spec.ts';
+import { toStoredPurpose } from '../../model/run/purpose.ts';
 
 const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
 
@@ -45,25 +46,20 @@ export async function beginRun(runtime: Runtime, options: RunOptions): Promise<R
   if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
   if (lockResult.kind !== 'taken') return lockResult;
   return runThenReleaseLock(store, lockResult.lock, async () => {
+    const { purpose, scope, schedule } = getRunSpec(runtime.config);
+    const { only, stages, targets, completedMachines } = scope;
     const began = {
       run,
       node: initialState.ownNode,
       bootId: getNodeBootId(initialState, initialState.ownNode),
       cluster: initialState.membership.kind === 'cluster' ? initialState.membership.name : initialState.ownNode,
-      only: options.only,
-      ...omitUndefined({
-        stages: runtime.onlyStages,
-        targets: runtime.targets,
-        schedule: runtime.config.runSchedule,
-        completedMachines: runtime.config.completedMachines,
-        approved: decision.approved,
-        by: options.by,
-      }),
+      only,
+      ...omitUndefined({ stages, targets, schedule, completedMachines, approved: decision.approved, by: options.by }),
       ...omitUndefined({ reason: options.reason, isDirectStart: options.isDirectStart }),
       ...(refreshed.length === 0 ? {} : { refreshed }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
       ...(mayIgnoreMaintenanceWindows(options.trigger) ? { ignoreWindows: true as const } : {}),
-      ...describeRunKind(runtime),
+      ...toStoredPurpose(purpose, runtime.config),
       ...omitUndefined({ accepted: collectAcceptancesAtStart(runtime, options, findings) }),
       findings,
       settings: listRunSettings(runtime),
@@ -101,15 +97,6 @@ async function markLockAsDrain(
     if (!(error instanceof PauseError)) throw error;
     return pauseWithoutClusterLock(error, journal, runtime.ports.store);
   }
-}
-
-/** Returns the fields of the `run.began` event that mark a run which installs nothing. */
-function describeRunKind({
-  config: { manualNode, rollback, upgrade, reboot },
-}: Runtime): Pick<RunState, 'manualNode' | 'rollback' | 'rebootOnly'> {
-  if (rollback !== undefined) return { rollback };
-  if (manualNode !== undefined) return { manualNode };
-  return upgrade === 'none' ? { rebootOnly: reboot === 'always' ? 'all' : 'due' } : {};
 }
 
 /** Takes the cluster lock for a new run. If that fails, it returns the reason as a blocking finding. */

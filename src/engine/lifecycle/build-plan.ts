@@ -13,6 +13,8 @@ import { findEndedWorkloads } from '../planning/ended-workloads.ts';
 import { findAffectedBackupJobs } from '../planning/backup-jobs.ts';
 import { queryAllNonNodeStages } from './query-stages.ts';
 import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
+import { getPurpose } from '../../model/run/run-spec.ts';
+import { isIntervention } from '../../model/run/purpose.ts';
 
 /**
  * Plans a run over all stages from the current state.
@@ -30,7 +32,7 @@ export async function buildFullPlan(
   const nodes = stages.nodes.plan(cluster, config, only);
   const plan = { ...nodes, nodePlans: nodes.nodePlans.map((nodePlan) => withDisruptedGuests(nodePlan, nodes, cluster, config)) };
   const others = await planMachines(runtime, cluster, only, plan, (machine) => !over.has(machine));
-  const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
+  const empty = only.length > 0 || runtime.config.spec?.scope.stages === undefined ? [] : listEmptyStages(runtime, cluster);
   const kernelDecisions = addSeriesDecisions(
     cluster.kernelDecisions,
     others.machines.map(({ set }) => set?.kernelSeries),
@@ -50,7 +52,7 @@ export async function buildFullPlan(
       endedByRestart: ended.length === 0 ? undefined : ended,
       backupJobs: jobs.length === 0 ? undefined : jobs,
       hooks: hooks.length === 0 ? undefined : hooks,
-      schedule: runtime.config.runSchedule,
+      schedule: runtime.config.spec?.schedule,
     }),
   };
 }
@@ -68,7 +70,7 @@ export async function planMachines(
   isWanted: (machine: string) => boolean,
 ): Promise<Required<Pick<Plan, 'machines' | 'skippedMachines'>>> {
   const { config } = runtime;
-  const isForOneNode = config.manualNode !== undefined || config.rollback !== undefined;
+  const isForOneNode = isIntervention(getPurpose(config));
   // A run that only reboots leaves out the stages that cannot tell whether a restart is due.
   const later = runtime.stages.later.filter((stage) => config.upgrade !== 'none' || stage.readRestartNeed !== undefined);
   const selected = { ...runtime, stages: { ...runtime.stages, later } };

@@ -67,6 +67,10 @@ type RunEnding =
 export interface RunOptions {
   /** The nodes selected with `--node`; an empty list means all. It is ignored when a run is resumed. */
   readonly only: readonly string[];
+  /** The stages selected with `--stage`. */
+  readonly stages?: readonly string[];
+  /** Set by `--reboot-only`. It is ignored when a run is resumed. */
+  readonly rebootOnly?: true;
   /** The targets from the command line. They are ignored when a run is resumed. */
   readonly targets?: readonly string[];
   /** The name given with `--schedule`. It is ignored when a run is resumed, and when the timer starts one. */

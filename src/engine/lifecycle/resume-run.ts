@@ -33,23 +33,23 @@ import { hasMissedStartDuringPause, readChangesDuringPause } from './other-runs.
  * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
  * state directory already keeps other processes from writing the journal.
  *
- * @param purpose - `begin` is for a rollback whose journal this process has just begun. A handover ends the run for its rollback.
+ * @param mode - `begin` is for a rollback whose journal this process has just begun. A handover ends the run for its rollback.
  */
 export async function resumeRun(
   runtime: Runtime,
   options: RunOptions,
   unfinished: RunState,
-  purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover,
+  mode: 'resume' | 'cancel' | 'begin' | RollbackHandover,
 ): Promise<RunExecutionResult> {
   const { store, clock } = runtime.ports;
   const journal = await Journal.open(store, clock, unfinished.run);
-  if (purpose === 'resume') assertKnownSteps(journal, runtime.stages);
+  if (mode === 'resume') assertKnownSteps(journal, runtime.stages);
   await moveRunToEnd(runtime.ports, unfinished.run);
   journal.listen(options.onEvent);
   await deleteUsedApproval(runtime, unfinished, options.trigger);
   let ready: { readonly first: ClusterState; readonly taken: ClusterLockAttemptResult };
   try {
-    ready = await waitForClusterAndLock(runtime, options, journal, purpose);
+    ready = await waitForClusterAndLock(runtime, options, journal, mode);
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     return pauseWithoutClusterLock(error, journal, store);
@@ -59,16 +59,16 @@ export async function resumeRun(
   return runThenReleaseLock(store, taken.lock, async () => {
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttemptForRun(store, unfinished);
-    if (purpose === 'cancel' || purpose === 'begin')
-      return executeRun(runtime, options, journal, first, taken.lock, purpose === 'cancel' ? 'cancelled' : 'beginning');
+    if (mode === 'cancel' || mode === 'begin')
+      return executeRun(runtime, options, journal, first, taken.lock, mode === 'cancel' ? 'cancelled' : 'beginning');
     const resumed = {
       type: 'run.resumed',
       node: first.ownNode,
       bootId: getNodeBootId(first, first.ownNode),
       version: runtime.version,
     } as const;
-    if (purpose !== 'resume') {
-      await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: purpose });
+    if (mode !== 'resume') {
+      await journal.record({ ...resumed, ...omitUndefined({ by: options.by }), handover: mode });
       return executeRun(runtime, options, journal, first, taken.lock, 'middle');
     }
     const settings = listRunSettings(runtime);
@@ -95,9 +95,9 @@ export async function resumeRun(
   });
 }
 
-function formatRetryCommand(purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
-  if (typeof purpose === 'object') return formatRollbackCommand(purpose.request);
-  return purpose === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
+function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
+  if (typeof mode === 'object') return formatRollbackCommand(mode.request);
+  return mode === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
 }
 
 const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
@@ -142,9 +142,9 @@ async function waitForClusterAndLock(
   runtime: Runtime,
   { stop, trigger }: RunOptions,
   journal: Journal,
-  purpose: 'resume' | 'cancel' | 'begin' | RollbackHandover,
+  mode: 'resume' | 'cancel' | 'begin' | RollbackHandover,
 ): Promise<{ readonly first: ClusterState; readonly taken: ClusterLockAttemptResult }> {
-  const retryCommand = formatRetryCommand(purpose);
+  const retryCommand = formatRetryCommand(mode);
   const { deadlines } = runtime.config;
   const { node } = journal.state;
   const wait = {
@@ -159,7 +159,7 @@ async function waitForClusterAndLock(
     () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
     createWaitContext(runtime.ports.clock, { stop }),
   );
-  const pause = trigger.kind === 'timer' && purpose === 'resume' ? findOfflineNodePause(runtime, journal.state, initialState) : undefined;
+  const pause = trigger.kind === 'timer' && mode === 'resume' ? findOfflineNodePause(runtime, journal.state, initialState) : undefined;
   if (pause !== undefined) throw pause;
   const advice = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
   return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, advice }) };

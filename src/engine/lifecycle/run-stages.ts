@@ -58,7 +58,7 @@ export async function runAllStages(
   const { nodes, later } = context.runtime.stages;
   const isPlanned = context.state().plan !== undefined;
   // A run that is limited to approved versions has to learn in a later window which of them it can still download.
-  const isLimited = context.runtime.config.approvedVersions !== undefined && includesWindowWait(context.state().paused);
+  const isLimited = context.runtime.config.spec?.approval?.versions !== undefined && includesWindowWait(context.state().paused);
   const needsFreshLists = isPlanned && wasPaused && (isLimited || shouldReplanWithNewPackages(context.state()));
   // The hooks with `for: run` normally run before planning, so that they can power on machines that the plan should include. If the run
   // needs an approved plan, they run only after the plan has been found to match, because the approval also covers the hooks.

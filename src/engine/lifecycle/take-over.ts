@@ -21,13 +21,15 @@ import type { StateStore } from '../../ports/store.ts';
 import { findCompletedHandover, type RunState } from '../journal/run-state.ts';
 import { generateRunId, listRuns, readResumeMarker, readRun, writeFileToRunDirectory } from '../journal/stored-runs.ts';
 import { findPlanByDigest } from '../planning/saved-plans.ts';
-import { createRollbackRuntime, type Runtime } from '../runtime.ts';
+import type { Runtime } from '../runtime.ts';
 import { collectAcceptancesAtStart } from '../safety/acceptances.ts';
 import { beginJournal } from './begin-journal.ts';
 import { planRollback } from './begin-rollback.ts';
 import type { RunExecutionResult, RunOptions } from './execute-run.ts';
 import { listChangesToHandOver } from './rollback-handover.ts';
 import { listRunSettings } from './run-settings.ts';
+import { applyRunSpec } from './set-up-run.ts';
+import { specifyIntervention } from '../../model/run/run-spec.ts';
 
 type Refusal = Extract<RunExecutionResult, { kind: 'blocked' }>;
 
@@ -107,7 +109,7 @@ export async function beginRunAfterHandover(
     rollback,
     plan,
     findings,
-    settings: listRunSettings(createRollbackRuntime(runtime, rollback)),
+    settings: listRunSettings(applyRunSpec(runtime, specifyIntervention({ kind: 'node-rollback', rollback }))),
   };
   const journal = await beginJournal(runtime, began, options.onEvent);
   await writeFileToRunDirectory(store, run, 'plan.json', toStored(plan, planLayout));

@@ -6,10 +6,10 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
-import type { Config } from '../../config/schema.ts';
 import { defaultScheduleName, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
 import { getApprovalPath, readApprovalFile } from './approval-file.ts';
 import { restoreLegacyRestartCauses } from '../../compat/possible-restarts.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 export type PlanApproval = ApprovalRecord;
 
@@ -49,9 +49,9 @@ export async function readApprovedPlan(
  */
 export async function readApprovedTargets(
   store: StateStore,
-  config: Pick<Config, 'timer' | 'runSchedule'>,
+  config: Pick<RunConfig, 'timer' | 'spec'>,
 ): Promise<readonly string[] | undefined> {
-  if (config.runSchedule !== undefined) return undefined;
+  if (config.spec?.schedule !== undefined) return undefined;
   return triggerRequiresPlanApproval({ kind: 'timer' }, config) ? (await readApprovedPlan(store))?.plan?.targets?.requested : undefined;
 }
 

@@ -26,6 +26,7 @@ import { readApprovedPlan } from './approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { skipUnapprovedMachines } from '../../gates/approval-coverage.ts';
+import { amendRunSpec } from '../../config/run-config.ts';
 
 /**
  * Returns a copy of the runtime that plans only approved versions, if this trigger needs an approval and has one.
@@ -35,13 +36,13 @@ import { skipUnapprovedMachines } from '../../gates/approval-coverage.ts';
 export async function withApprovedVersions(runtime: Runtime, trigger: RunTrigger, run?: UnfinishedRun): Promise<Runtime> {
   const plan = await findApprovedPlan(runtime, trigger, run);
   if (plan === undefined) return runtime;
-  const versions = runtime.config.on_repository_change === 'continue' ? {} : { approvedVersions: listApprovedVersions(plan) };
-  return { ...runtime, config: { ...runtime.config, ...versions, approvedPlan: plan } };
+  const versions = runtime.config.on_repository_change === 'continue' ? {} : { versions: listApprovedVersions(plan) };
+  return { ...runtime, config: amendRunSpec(runtime.config, { approval: { plan, ...versions } }) };
 }
 
 /** Leaves out the turns that are not approved, and marks the approved ones that an obstacle prevents. */
 export function limitPlanToApproval(plan: Plan, { config }: Runtime): Plan {
-  const { approvedPlan } = config;
+  const approvedPlan = config.spec?.approval?.plan;
   if (approvedPlan === undefined) return plan;
   const approved = new Set(approvedPlan.machines?.map(({ node }) => node));
   const skippedMachines = plan.skippedMachines.map((skip) =>

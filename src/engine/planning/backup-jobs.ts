@@ -8,6 +8,8 @@ import type { GuestFacts } from '../../model/guests/guest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { Runtime } from '../runtime.ts';
+import { getPurpose } from '../../model/run/run-spec.ts';
+import { isIntervention } from '../../model/run/purpose.ts';
 
 export async function readBackupJobs(cluster: ClusterState, { ports }: Runtime): Promise<QueryResult<readonly BackupJob[]>> {
   const guests = valueOrDefault(cluster.guests, []);
@@ -27,8 +29,7 @@ function isSelected({ vmid, pool, unknownGroups }: GuestFacts, selection: Backup
 
 /** The result only informs the reader of the plan. A run reads the jobs again, and handles a failure to do so. */
 export async function findAffectedBackupJobs(plan: Plan, cluster: ClusterState, runtime: Runtime): Promise<readonly BackupJob[]> {
-  const { manualNode, rollback } = runtime.config;
-  if (cluster.mayHaveBackupJobs !== true || isEmptyPlan(plan) || manualNode !== undefined || rollback !== undefined) return [];
+  if (cluster.mayHaveBackupJobs !== true || isEmptyPlan(plan) || isIntervention(getPurpose(runtime.config))) return [];
   const scopes = [
     ...plan.nodePlans.map((turn) => getNodeTurnScope(turn, cluster)),
     ...(plan.machines ?? []).map((turn) => getMachineTurnScope(turn, cluster)),

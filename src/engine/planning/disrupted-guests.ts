@@ -1,5 +1,4 @@
 /** Fills in which guests a plan stops or restarts, from the same list that the disruption gate, hooks and silences use. */
-import type { Config } from '../../config/schema.ts';
 import { listMachinesDisruptedByStep } from '../../gates/disrupted-machines.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../model/guests/evacuation-method.ts';
@@ -9,13 +8,15 @@ import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../model/pl
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listInheritedGuests } from '../../model/run/rollback.ts';
+import { findNodeRollback } from '../../model/run/run-spec.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
-export function withDisruptedGuests<T extends NodePlan | MachinePlan>(turn: T, plan: Plan, cluster: ClusterState, config: Config): T {
+export function withDisruptedGuests<T extends NodePlan | MachinePlan>(turn: T, plan: Plan, cluster: ClusterState, config: RunConfig): T {
   return { ...turn, disrupts: listGuestsDisruptedBySteps(turn.steps, plan, cluster, config) };
 }
 
 /** Lists the guests that are on another node afterwards, and cannot get there without a restart. */
-export function listGuestsRestartedByMoves(before: ClusterState, after: ClusterState, config: Config): readonly DisruptedGuest[] {
+export function listGuestsRestartedByMoves(before: ClusterState, after: ClusterState, config: RunConfig): readonly DisruptedGuest[] {
   const destinations = new Map(valueOrDefault(after.guests, []).map(({ vmid, node }) => [vmid, node]));
   return valueOrDefault(before.guests, [])
     .filter((guest) => destinations.get(guest.vmid) !== guest.node)
@@ -28,7 +29,7 @@ export function listGuestsDisruptedBySteps(
   steps: readonly Step[],
   plan: Plan,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): readonly DisruptedGuest[] {
   const listVmids = (some: readonly Step[]) =>
     new Set(some.flatMap((step) => listMachinesDisruptedByStep(step, cluster, plan, config)).map(({ guest }) => guest?.vmid));
@@ -38,7 +39,7 @@ export function listGuestsDisruptedBySteps(
   // Stryker disable next-line MethodExpression: the filter only narrows the type, because no other step has a guest.
   for (const step of steps.filter(isMachineStep)) vmids.delete(step.guest?.vmid);
   // A guest that a drain restarts is known to restart again when it returns. A rollback also returns guests that it has not moved away.
-  const returning = new Set(listInheritedGuests(config.rollback).map(({ vmid }) => vmid));
+  const returning = new Set(listInheritedGuests(findNodeRollback(config)).map(({ vmid }) => vmid));
   const guests = valueOrDefault(cluster.guests, []).filter(
     (guest) =>
       vmids.has(guest.vmid) ||

@@ -6,7 +6,6 @@ import {
   type RunTrigger,
   type UnfinishedRun,
 } from '../../gates/admission.ts';
-import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import {
   addSeriesDecisions,
@@ -21,6 +20,7 @@ import type { Runtime } from '../runtime.ts';
 import { readApprovedPlan } from './approval.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 /**
  * Returns a copy of the runtime that plans kernels as this trigger must. A run that has a plan, is approved for one or was started for one
@@ -59,6 +59,9 @@ function readKernelDecisions({ nodePlans, machines = [], kernelDecisions }: Plan
 }
 
 /** Returns the policy for another look within one run, which must not change what an earlier look at the cluster has decided. */
-export function continueKernelPolicy({ kernelPolicy }: Pick<Config, 'kernelPolicy'>, earlier: ClusterState | undefined): KernelWaitPolicy {
+export function continueKernelPolicy(
+  { kernelPolicy }: Pick<RunConfig, 'kernelPolicy'>,
+  earlier: ClusterState | undefined,
+): KernelWaitPolicy {
   return { ...kernelPolicy, ...omitUndefined({ decided: earlier?.kernelDecisions }) };
 }

@@ -2,9 +2,9 @@
 import { withNodeLimits } from '../../config/node-settings.ts';
 import type { RunEvent } from '../../model/run/event.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
-import type { Config } from '../../config/schema.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
-export function limitRuntime<R extends { readonly config: Config }>(runtime: R, limits: readonly NodeLimit[] = []): R {
+export function limitRuntime<R extends { readonly config: RunConfig }>(runtime: R, limits: readonly NodeLimit[] = []): R {
   return limits.length === 0 ? runtime : { ...runtime, config: withNodeLimits(runtime.config, limits) };
 }
 

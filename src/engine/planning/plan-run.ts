@@ -31,6 +31,7 @@ import { clusterStateLayout, planLayout, toStored } from '../../model/stored-nam
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listShortWindowFindings } from '../schedules/short-windows.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -105,7 +106,7 @@ export async function deleteUsedApproval(runtime: Runtime, state: RunState, trig
 
 function runsUnderTimerApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
   // A drain or a rollback is not the run that the timer's approval is meant for.
-  if (state.manualNode !== undefined || state.rollback !== undefined) return false;
+  if (isIntervention(readStoredPurpose(state))) return false;
   // Nor is a run with an operator's own targets, even if the timer resumes it.
   if (state.targets !== undefined && state.schedule === undefined && state.trigger !== 'timer') return false;
   return triggerRequiresPlanApproval(getOriginalRunTrigger(trigger, state), config);
@@ -116,7 +117,7 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
   const { only, targets, rebootOnly, manualNode, rollback, schedule } = context.state();
   const scope = {
     ...(targets === undefined ? { nodes: only } : { nodes: [], targets: targets.requested }),
-    ...omitUndefined({ stages: runtime.onlyStages, renew: runtime.renew }),
+    ...omitUndefined({ stages: runtime.config.spec?.scope.stages, renew: runtime.renew }),
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
   const request = schedule === undefined ? scope : { nodes: [], schedule: schedule.name };

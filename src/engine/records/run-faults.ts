@@ -22,6 +22,7 @@ import { formatCause, listCauses, type Cause } from '../../model/run/cause.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/run/health.ts';
 import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
+import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
@@ -58,7 +59,7 @@ export function updateDoubt(record: MachineRecord, state: RunState): MachineReco
 }
 
 function findFault(title: string, state: RunState): UnpatchedCauses | undefined {
-  if (state.manualNode !== undefined || state.rollback !== undefined) return undefined;
+  if (isIntervention(readStoredPurpose(state))) return undefined;
   const skippedMachines = state.plan?.skippedMachines.filter(({ subject }) => subject === title) ?? [];
   const own = {
     ...state,

@@ -194,7 +194,8 @@ async function observeWithPlan(
   // configuration file. Nor is a plan that leaves out unapproved updates.
   const isFullPlan =
     trigger.kind === 'timer' &&
-    (plan.schedule !== undefined || (only.length === 0 && (runtime.onlyStages ?? runtime.targets) === undefined));
+    (plan.schedule !== undefined ||
+      (only.length === 0 && (runtime.config.spec?.scope.stages ?? runtime.config.spec?.scope.targets) === undefined));
   await savePlanByDigest(runtime.ports.store, plan, isFullPlan && !isPartialPlan(plan) ? findings : undefined);
   return { run, cluster, findings, plan, refreshed, refreshFailures };
 }

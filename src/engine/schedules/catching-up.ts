@@ -7,6 +7,7 @@ import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { listSkippedMachines } from '../journal/skipped-machines.ts';
 import { readRun } from '../journal/stored-runs.ts';
 import { findScheduleOfRun } from './holding-run.ts';
+import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 /** @param onlyReboots - True if the schedule installs nothing, so that a reboot is all that it takes to catch up. */
 export async function listMachinesPatchedByHand(
@@ -25,7 +26,7 @@ export async function listMachinesPatchedByHand(
 }
 
 function listPatchedMachines(state: RunState, onlyReboots: boolean): readonly string[] {
-  if (!isRunOver(state) || (state.manualNode ?? state.rollback) !== undefined) return [];
+  if (!isRunOver(state) || isIntervention(readStoredPurpose(state))) return [];
   const turns = state.nodesDone.filter((turn) => ['done', 'up-to-date'].includes(getTurnOutcome(turn, state)));
   if (onlyReboots) return turns.flatMap(({ node, rebooted }) => (rebooted ? node : []));
   if (state.rebootOnly !== undefined) return [];

@@ -1,6 +1,5 @@
 /** Applies the reservation gate to stored runs: which may begin or continue beside a paused one. */
 import { listSelectingKeys } from '../../config/guest-patching.ts';
-import type { Config } from '../../config/schema.ts';
 import { listReservedWork } from '../../gates/reservations.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
@@ -8,6 +7,8 @@ import { listChangedNodes, listUnverifiedNodes } from '../journal/changed-nodes.
 import { includesWindowWait, listActiveGuestMoves, type RunState } from '../journal/run-state.ts';
 import { describePausedRun } from './holding-run.ts';
 import { hasWave } from '../journal/turn-waves.ts';
+import { findInterventionNode, readStoredPurpose } from '../../model/run/purpose.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 /** Returns `undefined` unless the run is paused. Any other unfinished run must continue before another one does anything. */
 export function findReservation(state: RunState): Reservation | undefined {
@@ -19,7 +20,7 @@ export function findReservation(state: RunState): Reservation | undefined {
     isPausedByPerson: paused.code === 'asked' || paused.stopsOtherRuns === true,
     waitsForWindow: includesWindowWait(paused),
     patchesNodes: hasNodePlans(state),
-    targetNode: state.manualNode ?? state.rollback?.node,
+    targetNode: findInterventionNode(readStoredPurpose(state)),
     changedNodes: listChangedNodes(state),
     unverifiedNodes: listUnverifiedNodes(state),
     openTurns: (plan?.machines ?? [])
@@ -40,7 +41,7 @@ function hasNodePlans({ plan, waves }: RunState): boolean {
 }
 
 /** Returns true if the timer must not begin a run of this schedule beside the unfinished one. */
-export function holdsUpSchedule(state: RunState, name: string, config: Config): boolean {
+export function holdsUpSchedule(state: RunState, name: string, config: RunConfig): boolean {
   const reservation = findReservation(state);
   if (reservation === undefined || reservation.isEverything) return true;
   // The timer continues the first, and a second run would only pause like the other.
@@ -49,7 +50,7 @@ export function holdsUpSchedule(state: RunState, name: string, config: Config): 
   return reservation.hasNodeWork && patchesOnlyNodes(name, config);
 }
 
-function patchesOnlyNodes(name: string, config: Config): boolean {
+function patchesOnlyNodes(name: string, config: RunConfig): boolean {
   const hasOthers = [...listSelectingKeys(config), ...Object.keys(config.machines), ...Object.keys(config.certificates)].length > 0;
   return !hasOthers || config.schedules[name]?.stages?.every((stage) => stage === 'nodes') === true;
 }
@@ -60,7 +61,7 @@ export interface RequestedRun {
   readonly isDrain?: boolean;
 }
 
-export function holdsUpRequest(state: RunState, { schedule, isDrain }: RequestedRun, config: Config): boolean {
+export function holdsUpRequest(state: RunState, { schedule, isDrain }: RequestedRun, config: RunConfig): boolean {
   if (isDrain === true) return !canBePassed(state) || findReservation(state)?.hasNodeWork !== false;
   return schedule === undefined || describePausedRun(state)?.schedule === schedule || holdsUpSchedule(state, schedule, config);
 }

@@ -1,23 +1,21 @@
 /** Limits a retry to the work that is still due. Updates that have appeared since for the other machines wait for the next start. */
 import type { SkippedMachine } from '../../model/plan/plan.ts';
-import type { MachinePatchStage, Runtime } from '../runtime.ts';
+import type { MachinePatchStage, Stages } from '../runtime.ts';
 
 /**
  * A completed node is not excluded, because it still takes guests, and the run must still stop if it fails.
  *
  * @param completedMachines - This is missing unless the run is a retry.
  */
-export function withoutCompletedMachines(runtime: Runtime, completedMachines: readonly string[] | undefined): Runtime {
-  if (completedMachines === undefined) return runtime;
-  const informed = { ...runtime, config: { ...runtime.config, completedMachines } };
-  if (completedMachines.length === 0) return informed;
+export function withoutCompletedMachines(stages: Stages, completedMachines: readonly string[] = []): Stages {
+  if (completedMachines.length === 0) return stages;
   const completed = new Set(completedMachines);
-  const { nodes, later } = runtime.stages;
+  const { nodes, later } = stages;
   const plan: typeof nodes.plan = (...parameters) => {
     const planned = nodes.plan(...parameters);
     return { ...planned, skipsBlockedWork: true, skippedMachines: omitCompleted(planned.skippedMachines, completed) };
   };
-  return { ...informed, stages: { nodes: { ...nodes, plan }, later: later.map((stage) => limitStage(stage, completed)) } };
+  return { nodes: { ...nodes, plan }, later: later.map((stage) => limitStage(stage, completed)) };
 }
 
 function limitStage(stage: MachinePatchStage, completed: ReadonlySet<string>): MachinePatchStage {

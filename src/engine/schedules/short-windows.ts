@@ -9,7 +9,7 @@ import { estimateMachineTurn, explainWindowsTooShort } from '../safety/time-left
 /** @param run - The id of the run that has made the plan. A preview has none. */
 export async function listShortWindowFindings(plan: Plan, runtime: Runtime, run = ''): Promise<readonly Finding[]> {
   const { config, ports } = runtime;
-  if (config.runSchedule === undefined || config.windows.length === 0) return [];
+  if (config.spec?.schedule === undefined || config.windows.length === 0) return [];
   const first = await estimateFirstTurn(plan, runtime, run);
   const evidence = first && explainWindowsTooShort(first.parts, config, ports.clock.now());
   if (first === undefined || evidence === undefined) return [];
@@ -20,7 +20,7 @@ export async function listShortWindowFindings(plan: Plan, runtime: Runtime, run 
       subject: 'cluster',
       headline: `no maintenance window is long enough for ${first.machine}`,
       evidence,
-      advice: `make a window longer in ${getSharedSettingKey(config, 'windows')}; or ignore the windows once: proxroll run --schedule ${config.runSchedule.name} --now`,
+      advice: `make a window longer in ${getSharedSettingKey(config, 'windows')}; or ignore the windows once: proxroll run --schedule ${config.spec.schedule.name} --now`,
     },
   ];
 }

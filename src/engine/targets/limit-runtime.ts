@@ -7,11 +7,10 @@ import { listTargetsOfStage, type RunTargets } from '../../model/plan/targets.ts
 import { formatList } from '../../model/text/format.ts';
 import { excludeAllNodes, listStageNames, type NodePatchStage, type Runtime, withRebootsOfNamedNodes } from '../runtime.ts';
 import { resolveScheduleTargets, resolveTargets, type TargetProblem } from './resolve-targets.ts';
-import type { Config } from '../../config/schema.ts';
 import { formatConfigKeyWithLocation } from '../../config/source.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
-
-type TargetedRuntime = Runtime & { readonly targets: RunTargets };
+import { amendRunSpec, type RunConfig } from '../../config/run-config.ts';
+import { getRunSpec } from '../../model/run/run-spec.ts';
 
 /**
  * Resolves the targets of a new plan or run, and returns a runtime that is limited to them.
@@ -24,9 +23,10 @@ export function applyTargets(
   nodes: readonly string[],
   cluster: Pick<ClusterState, 'nodes' | 'guests' | 'namedGuests'>,
   usedTargets: readonly string[] = [],
-): TargetedRuntime | TargetProblem {
-  const { config, stages, onlyStages, renew } = runtime;
-  const resolve = config.runSchedule === undefined ? resolveTargets : resolveScheduleTargets;
+): Runtime | TargetProblem {
+  const { config, stages, renew } = runtime;
+  const { scope, schedule } = getRunSpec(config);
+  const resolve = schedule === undefined ? resolveTargets : resolveScheduleTargets;
   const targets = resolve([...nodes.map((node) => `node:${node}`), ...words], {
     config,
     nodes: cluster.nodes.map(({ name }) => name),
@@ -36,23 +36,23 @@ export function applyTargets(
     stages: listStageNames(stages).map(formatStageName),
   });
   if ('headline' in targets)
-    return config.runSchedule === undefined
+    return schedule === undefined
       ? targets
-      : { ...targets, advice: `${targets.advice}; otherwise ${formatScheduleTargetsAdvice(config, config.runSchedule.name)}` };
+      : { ...targets, advice: `${targets.advice}; otherwise ${formatScheduleTargetsAdvice(config, schedule.name)}` };
   if (renew === true)
     return { headline: 'a run with targets renews no certificates', evidence: '', advice: 'use either targets or --renew, but not both' };
   const all = [...targets.nodes.map((name) => ({ stage: stages.nodes.name, name })), ...targets.machines];
-  const outside = all.filter(({ stage }) => onlyStages?.includes(stage) === false).map(({ name }) => name);
+  const outside = all.filter(({ stage }) => scope.stages?.includes(stage) === false).map(({ name }) => name);
   if (outside.length === 0) return limitRuntimeToTargets(runtime, targets);
   return { headline: `--stage leaves out ${formatList(outside)}`, evidence: '', advice: 'use either targets or --stage, but not both' };
 }
 
-/** Drops the stages that have no target. Each remaining stage selects its machines by `Runtime.targets`. */
-export function limitRuntimeToTargets(runtime: Runtime, targets: RunTargets): TargetedRuntime {
+/** Drops the stages that have no target. Each remaining stage selects its machines by the targets in the run's scope. */
+export function limitRuntimeToTargets(runtime: Runtime, targets: RunTargets): Runtime {
   const { nodes, later } = runtime.stages;
+  const config = amendRunSpec(runtime.config, { scope: { ...getRunSpec(runtime.config).scope, only: targets.nodes, targets } });
   return {
-    ...withRebootsOfNamedNodes(runtime, targets.nodes),
-    targets,
+    ...withRebootsOfNamedNodes({ ...runtime, config }, targets.nodes),
     stages: {
       nodes: limitNodeStage(targets.nodes.length === 0 ? excludeAllNodes(nodes) : nodes, targets),
       later: later.filter(({ name }) => listTargetsOfStage(targets, name).length > 0),
@@ -81,7 +81,7 @@ function limitNodeStage(stage: NodePatchStage, targets: RunTargets): NodePatchSt
   };
 }
 
-function formatScheduleTargetsAdvice(config: Config, schedule: string): string {
+function formatScheduleTargetsAdvice(config: RunConfig, schedule: string): string {
   return `correct ${formatConfigKeyWithLocation(config, ['schedules', schedule, 'targets'])}; for details: proxroll config check`;
 }
 

@@ -4,7 +4,7 @@ import type { Runtime } from '../runtime.ts';
 
 /** Lists the targets that the schedule's last run has used, or has already reported as missing. */
 export async function readUsedTargets({ config, ports: { store } }: Runtime): Promise<readonly string[]> {
-  const { name, targets = [] } = config.runSchedule ?? {};
+  const { name, targets = [] } = config.spec?.schedule ?? {};
   if (targets.length < 2) return [];
   const last = (await listRunHeaders(store)).filter(({ schedule }) => schedule === name).at(-1);
   const stored = last && (await readRun(store, last.run));

@@ -1,7 +1,6 @@
 /** Repeats the checks for which the timer has skipped a node. Their advice, such as removing a dead node, can be harmful once it is outdated. */
-import { findSchedule } from '../../config/schedules.ts';
-import { withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
-import { withSchedule } from '../../engine/schedules/apply-schedule.ts';
+import { findSchedule, applyRunSchedule } from '../../config/schedules.ts';
+import type { Runtime } from '../../engine/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
@@ -31,7 +30,7 @@ export function recheckNodeObstacle(
     // No check sees that a refresh fails.
     if (checks.includes('packages') && rows.find((row) => row.title === title)?.lastListRefresh?.error !== undefined) return work;
     const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
-    const now = findRemainingObstacle(title, checks, cluster, withoutMaintenanceWindows(withSchedule(runtime, schedule)).config);
+    const now = findRemainingObstacle(title, checks, cluster, { ...applyRunSchedule(runtime.config, schedule), windows: [] });
     if (now === undefined) {
       const advice = parseAdviceSteps(`wait for the timer, or patch it now: proxroll run${formatNodeRetryOption(title, schedule)} --now`);
       return { ...work, cause: endedCause, advice, obstacle: { checks } };

@@ -3,13 +3,8 @@ import { getNodeOrThrow, type ClusterState } from '../cluster/cluster-state.ts';
 import { hasMixedNodeVersions, isDowngradePending } from '../cluster/node-versions.ts';
 import type { GuestFacts } from './guest.ts';
 import { listHaDrainTargets, listTargetsBeforeHaMaintenance, movesToReplicaFirst } from './ha-rules.ts';
-import {
-  describeStayOnNewerVersion,
-  findVersionObstacles,
-  isOneWayTarget,
-  predictNodeAfterOwnTurn,
-  type ManualNodeSetting,
-} from './version-obstacles.ts';
+import { describeStayOnNewerVersion, findVersionObstacles, isOneWayTarget, predictNodeAfterOwnTurn } from './version-obstacles.ts';
+import type { WithRunSpec } from '../run/run-spec.ts';
 
 /** Lists the nodes that the HA manager may pick although they would refuse the guest. */
 export function listRefusingHaTargets(guest: GuestFacts, cluster: ClusterState): readonly string[] {
@@ -36,7 +31,7 @@ export function listUnavoidableHaTargets(guest: GuestFacts, cluster: ClusterStat
 export function listSuitableHaTargets(
   guest: GuestFacts,
   cluster: ClusterState,
-  config: ManualNodeSetting,
+  config: WithRunSpec,
   avoided: readonly string[] = [],
 ): readonly string[] {
   const byVersions = listTargetsByVersions(guest, cluster, config);
@@ -46,7 +41,7 @@ export function listSuitableHaTargets(
   return others.length > 0 ? others : suitable;
 }
 
-function listTargetsByVersions(guest: GuestFacts, cluster: ClusterState, config: ManualNodeSetting): readonly string[] {
+function listTargetsByVersions(guest: GuestFacts, cluster: ClusterState, config: WithRunSpec): readonly string[] {
   if (!hasMixedNodeVersions(cluster) && !isDowngradePending(getNodeOrThrow(cluster, guest.node))) return [];
   const isRefusedAtHome = describeStayOnNewerVersion(guest, predictNodeAfterOwnTurn(guest.node, cluster, config), cluster) !== undefined;
   const accepting = listAcceptingTargets(guest, cluster);

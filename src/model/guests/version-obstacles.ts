@@ -19,6 +19,7 @@ import type { NodeFacts } from '../cluster/node.ts';
 import { compareVersions } from '../packages/version.ts';
 import type { QueryResult } from '../query-result.ts';
 import { getGuestUid, type GuestFacts } from './guest.ts';
+import { findManualNode, type WithRunSpec } from '../run/run-spec.ts';
 
 export interface VersionRequirements {
   readonly hasUid: boolean;
@@ -77,22 +78,18 @@ export function findVersionObstacles(guest: GuestFacts, target: string, cluster:
   );
 }
 
-export interface ManualNodeSetting {
-  /** The node that `proxroll drain` empties. It gets no packages. */
-  readonly manualNode?: string | undefined;
-}
-
-export function predictNodeAfterOwnTurn(name: string, cluster: ClusterState, { manualNode }: ManualNodeSetting): NodeFacts {
+/** The node that `proxroll drain` empties gets no packages. */
+export function predictNodeAfterOwnTurn(name: string, cluster: ClusterState, config: WithRunSpec): NodeFacts {
   const node = getNodeOrThrow(cluster, name);
-  return name === manualNode ? node : withPendingPackages(node);
+  return name === findManualNode(config) ? node : withPendingPackages(node);
 }
 
-export function isDowngradedBelowUids(name: string, cluster: ClusterState, config: ManualNodeSetting): boolean {
+export function isDowngradedBelowUids(name: string, cluster: ClusterState, config: WithRunSpec): boolean {
   return supportsUids(getNodeOrThrow(cluster, name)) && lacksUidSupport(predictNodeAfterOwnTurn(name, cluster, config));
 }
 
 /** Returns whether `target` gives the guests of `home` a uid, with which they cannot return after the turn of `home`. */
-export function isOneWayTarget(target: string, home: string, cluster: ClusterState, config: ManualNodeSetting): boolean {
+export function isOneWayTarget(target: string, home: string, cluster: ClusterState, config: WithRunSpec): boolean {
   return (
     supportsUids(predictNodeAtTurn(getNodeOrThrow(cluster, target), home, cluster)) &&
     lacksUidSupport(predictNodeAfterOwnTurn(home, cluster, config))

@@ -1,11 +1,11 @@
 /** Decides whether a machine can be left to its `update` command (`upgrade: command`), and suggests that setting to others. */
 import type { MachineSettings } from '../../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
-import type { Config } from '../../config/schema.ts';
 import type { OsRelease } from '../../clients/linux/os-facts.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { findRecipeCall } from '../../model/recipes/update-setting.ts';
 import type { MachinePatchSelection, MachineToPatch } from './machine.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 const recipesByFamily: Readonly<Record<string, string>> = {
   arch: 'arch',
@@ -39,7 +39,7 @@ export const ociContainerSkipReason: SkipReason = {
  * Explains how to leave a machine that proxroll cannot patch to an `update` command. The plan shows no remedies, so the reason has the
  * settings too.
  */
-export function suggestCommandOnly(cause: string, machine: MachineToPatch, system: OsRelease, config: Config): SkipReason {
+export function suggestCommandOnly(cause: string, machine: MachineToPatch, system: OsRelease, config: RunConfig): SkipReason {
   if (isOciContainer(machine)) return ociContainerSkipReason;
   const settings = ['upgrade: command', ...suggestCommandSettings(machine, system)];
   const caveat = describeRecipeCaveat(machine, system);
@@ -68,7 +68,7 @@ function suggestUpdateSetting(system: OsRelease): string {
   return recipe === undefined ? 'update: COMMAND' : `update: 'recipe:${recipe}'`;
 }
 
-export function describeSettingsEdit({ name, guest }: MachineToPatch, settings: readonly string[], config: Config): string {
+export function describeSettingsEdit({ name, guest }: MachineToPatch, settings: readonly string[], config: RunConfig): string {
   const entry = guest === undefined ? name : findMachineConfigByVmid(config, guest.vmid)?.[0];
   if (guest === undefined || entry !== undefined) return `add to machines.${entry ?? name}: { ${settings.join(', ')} }`;
   return typeof config.guests.patch[guest.vmid] === 'object'
@@ -80,7 +80,7 @@ export function describeSettingsEdit({ name, guest }: MachineToPatch, settings: 
 export function findCommandOnlyObstacle(
   machine: MachineToPatch,
   { system, runsSystemd }: { readonly system: OsRelease; readonly runsSystemd: boolean },
-  config: Config,
+  config: RunConfig,
 ): SkipReason | undefined {
   if (machine.settings.update === undefined)
     return {
@@ -97,11 +97,11 @@ export function findCommandOnlyObstacle(
 }
 
 /** A command cannot be limited to security updates, so a schedule that installs only those leaves the machine to other runs. */
-export function skipCommandOnlyMachines(selection: MachinePatchSelection, { runSchedule }: Config): MachinePatchSelection {
-  if (runSchedule?.upgrade !== 'security') return selection;
+export function skipCommandOnlyMachines(selection: MachinePatchSelection, { spec }: RunConfig): MachinePatchSelection {
+  if (spec?.schedule?.upgrade !== 'security') return selection;
   const { machines, skippedMachines } = selection;
   const reason: SkipReason = {
-    why: `the schedule ${runSchedule.name} installs only security updates, and upgrade: command cannot be limited to those`,
+    why: `the schedule ${spec.schedule.name} installs only security updates, and upgrade: command cannot be limited to those`,
     remedy: 'include it in a schedule that installs all updates',
     isExpected: true,
   };

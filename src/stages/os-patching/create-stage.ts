@@ -1,6 +1,5 @@
 /** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
 import { excludeOtherMachinesAddresses, getGuestCleanUpMode } from '../../config/machine-settings.ts';
-import type { Config } from '../../config/schema.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
 import { listNodesRoutedToQdevice } from '../../gates/routers.ts';
@@ -63,6 +62,7 @@ import { isRestartApproved } from '../../gates/approval-coverage.ts';
 import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 import { packageManagerDrivers } from './package-managers/index.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -134,18 +134,22 @@ export async function inspectMachineOrSkip(
 export function createOsPatchingStage(
   name: MachineStageName,
   steps: OsPatchingHandlers,
-  selectAll: (config: Config, cluster: ClusterState) => MachinePatchSelection,
+  selectAll: (config: RunConfig, cluster: ClusterState) => MachinePatchSelection,
   getSpecifics: (
     machine: MachineToPatch,
     inspection: PatchableMachineInspection,
     guestsWithDisks: readonly GuestFacts[],
-    config: Config,
+    config: RunConfig,
   ) => StageSpecifics,
 ): MachinePatchStage {
-  const select = (config: Config, cluster: ClusterState) =>
+  const select = (config: RunConfig, cluster: ClusterState) =>
     skipGuestsWithoutBackup(skipCommandOnlyMachines(selectAll(config, cluster), config), config, cluster);
-  const selectForRun = ({ config, targets }: Runtime, cluster: ClusterState) =>
-    selectTargets(skipReservedMachines(skipGuestsOnFullPools(select(config, cluster), config, cluster), config, cluster), name, targets);
+  const selectForRun = ({ config }: Runtime, cluster: ClusterState) =>
+    selectTargets(
+      skipReservedMachines(skipGuestsOnFullPools(select(config, cluster), config, cluster), config, cluster),
+      name,
+      config.spec?.scope.targets,
+    );
   return {
     name,
     steps,
@@ -247,7 +251,7 @@ async function planStage(
     machine: MachineToPatch,
     inspection: PatchableMachineInspection,
     guestsWithDisks: readonly GuestFacts[],
-    config: Config,
+    config: RunConfig,
   ) => StageSpecifics,
 ): Promise<StagePlan> {
   const identities = new Map(
@@ -292,7 +296,7 @@ async function planStage(
     const plan = planMachinePatching(stage, onlyRestarts ? withoutUpdateCommand(machine) : machine, input, steps, specifics.steps);
     if (plan === undefined)
       return addSkippedRestart(
-        getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade'), runtime.config.runSchedule),
+        getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade'), runtime.config.spec?.schedule),
         describeSkippedRestart(machine, inspection.restart, inspection.observed?.awaitsNextRestart),
       );
     for (const { address, by } of claims.disputed) {
@@ -324,7 +328,7 @@ async function planStage(
   };
   const planApproved: typeof planOne = async (machine, inspection) => {
     const plan = await planOne(machine, inspection);
-    if ('why' in plan || plan.restart === undefined || isRestartApproved(machine.title, runtime.config.approvedPlan)) return plan;
+    if ('why' in plan || plan.restart === undefined || isRestartApproved(machine.title, runtime.config.spec?.approval?.plan)) return plan;
     return { ...(await planOne({ ...machine, lacksRestartApproval: true }, inspection)), lacksApproval: true };
   };
   const machines: PlannedMachine[] = [];

@@ -38,7 +38,6 @@ import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../clients/apt/
 import { guestStatusQuery } from '../../clients/proxmox/guests/qm-pct.ts';
 import { optionalQuery, runQueries, tryQuery } from '../../clients/core/query.ts';
 import { findGuestConfigByVmid } from '../../config/guest-patching.ts';
-import type { Config } from '../../config/schema.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
@@ -87,6 +86,7 @@ import { countPendingUpdates } from './package-managers/count-only.ts';
 import type { PackageManagerDriver } from './package-managers/driver.ts';
 import { findDriverForSystem } from './package-managers/index.ts';
 import { withholdNonAptUpdates, chooseNonAptUpdates, type UpgradeSolver } from './package-managers/solver-withholding.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -199,7 +199,7 @@ async function inspectReachableMachine(
   if (!facts.known && isBusy)
     return skipMachine(
       describeRunningInstall(valueOrDefault(results.audit, '')),
-      `wait for the installation to finish, then: proxroll run${formatScheduleOption(config.runSchedule?.name)}`,
+      `wait for the installation to finish, then: proxroll run${formatScheduleOption(config.spec?.schedule?.name)}`,
       system,
     );
   if (!facts.known && driver.isConfinedBySelinux === true && isBlockedBySelinux(host, facts.why))
@@ -251,7 +251,7 @@ async function inspectReachableMachine(
  * Returns whether proxroll should set up the QEMU guest agent in this guest. The agent is set up only in VMs whose entry under
  * `guests.patch` has an `ssh` login.
  */
-async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShell, config: Config): Promise<boolean> {
+async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShell, config: RunConfig): Promise<boolean> {
   if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
   return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(hostShell, guestAgentInstalledQuery), true);
 }
@@ -271,7 +271,7 @@ interface SkipFacts {
 /** Returns the reason why the machine must be skipped, or `undefined` if it may be patched. */
 function findSkipReason(
   { pending, offered, audit, hold, kernels, fileSystems, nowMs }: SkipFacts,
-  { allow_removals, limits }: Config,
+  { allow_removals, limits }: RunConfig,
 ): SkipReason | undefined {
   const held = findHoldSkipReason(hold, nowMs);
   if (held !== undefined) return held;
@@ -348,7 +348,7 @@ async function queryMachine(input: WithholdingInput) {
   return {
     ...results,
     available,
-    pending: await limitToApprovedVersions(hostShell, selected, config.approvedVersions?.get(host.name)),
+    pending: await limitToApprovedVersions(hostShell, selected, config.spec?.approval?.versions?.get(host.name)),
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
   };

@@ -1,16 +1,16 @@
 /** Takes the machines that a paused run has reserved out of a stage's selection. */
-import type { Config } from '../../config/schema.ts';
 import { findMachineReservation, toReservedSkip } from '../../gates/reservations.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { MachinePatchSelection } from './machine.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 /** The reservation replaces any other reason for a skip, such as the unknown state of a guest whose node is down. */
 export function skipReservedMachines(
   selection: MachinePatchSelection,
-  { reservations }: Config,
+  { reservations }: RunConfig,
   cluster: ClusterState,
 ): MachinePatchSelection {
   if (reservations === undefined) return selection;

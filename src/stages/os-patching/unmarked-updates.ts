@@ -1,15 +1,15 @@
 /** Decides what `upgrade: security` means for a machine whose package manager does not identify security updates. */
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
-import type { Config } from '../../config/schema.ts';
 import { listUpgradingSchedules } from '../../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { describeSettingsEdit } from './command-only.ts';
 import type { MachineToPatch } from './machine.ts';
+import type { RunConfig } from '../../config/run-config.ts';
 
 /** A schedule's limit overrules the machine's own `upgrade: full`, so only another schedule can patch it. That wait is no fault. */
-export function explainSecurityOnlySkip(machine: MachineToPatch, tool: string, cluster: ClusterState, config: Config): SkipReason {
-  if (config.runSchedule?.upgrade !== 'security' || machine.settings.upgrade === 'security')
+export function explainSecurityOnlySkip(machine: MachineToPatch, tool: string, cluster: ClusterState, config: RunConfig): SkipReason {
+  if (config.spec?.schedule?.upgrade !== 'security' || machine.settings.upgrade === 'security')
     return { why: describeCause(tool), remedy: describeSettingsEdit(machine, ['upgrade: full'], config) };
   const full = listSchedulesOfMachine(machine, cluster, config).find(({ isSecurityOnly }) => !isSecurityOnly);
   if (full === undefined) return describeMissingSchedule(tool);
@@ -25,7 +25,7 @@ export function findSkipByAllSchedules(
   machine: MachineToPatch,
   tool: string,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): SkipReason | undefined {
   const schedules = listSchedulesOfMachine(machine, cluster, config);
   return schedules.length > 0 && schedules.every(({ isSecurityOnly }) => isSecurityOnly) ? describeMissingSchedule(tool) : undefined;
@@ -34,7 +34,7 @@ export function findSkipByAllSchedules(
 function listSchedulesOfMachine(
   { guest, title }: MachineToPatch,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): NonNullable<ReturnType<typeof listUpgradingSchedules>> {
   const stage = guest !== undefined && findMachineConfigByVmid(config, guest.vmid) === undefined ? 'guests' : 'machines';
   return (listUpgradingSchedules(config, cluster) ?? []).filter(({ includesMachine }) => includesMachine(stage, title));

@@ -120,7 +120,7 @@ function findWithheldCommand(
 ): WithheldUpdate | undefined {
   const pin = findMatchingPin(pins, command);
   if (pin !== undefined) return { ...command, cause: pin.cause, reason: pin.reason };
-  return config.approvedVersions?.get(machine.title)?.withheldCommand && { ...command, cause: 'not-approved', reason: '' };
+  return config.spec?.approval?.versions?.get(machine.title)?.withheldCommand && { ...command, cause: 'not-approved', reason: '' };
 }
 
 /** These recipes update another application in each guest. */

@@ -13,14 +13,14 @@ import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
 import { verifyGuestsAfterRun } from './rollout/final-guest-check.ts';
 import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.ts';
 import { planAptRefreshSteps } from './rollout/waves.ts';
-import { applyAcceptances } from '../../gates/acceptance.ts';
+import { applyAcceptances, type AcceptingCommand } from '../../gates/acceptance.ts';
 import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
 import { deferRebootBlockers } from './checks/rollback-checks.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listLostGuests } from './rollout/lost-guests.ts';
 import { listFinalNodeProblems } from './steps/patched-nodes.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { formatCommandWithScope, type RunTargets } from '../../model/plan/targets.ts';
 import { waitForGuestAutostart } from './rollout/guest-autostart.ts';
 import { estimateNodeTurn } from './rollout/time-budget.ts';
 import { watchHeldConsumers } from './rollout/consumer-watch.ts';
@@ -28,6 +28,7 @@ import { recordHaActivity } from './rollout/ha-activity.ts';
 import { findUnhealthyNode } from './steps/wait-for-checks.ts';
 import { pruneNodeDownloads } from './rollout/prune-downloads.ts';
 import { decideNodeLimits } from './checks/node-limits.ts';
+import { getRunSpec, type RunSpec } from '../../model/run/run-spec.ts';
 
 export const pveStage: NodePatchStage = {
   name: 'pve',
@@ -35,14 +36,8 @@ export const pveStage: NodePatchStage = {
   findUnhealthyNode,
   discover: discoverCluster,
   check: (cluster, config, { accepted = [], targets, ...scope }) => {
-    // `scope.temporaryChanges` is set only when an unfinished run is checked. The advice must then name `proxroll
-    // resume` instead of `proxroll run`.
-    const start =
-      config.manualNode === undefined
-        ? formatCommandWithScope('run', { targets, schedule: config.runSchedule })
-        : (`drain ${config.manualNode}` as const);
-    const rollback = config.rollback && formatRollbackArguments(toRollbackRequest(config.rollback));
-    const command = rollback ?? (scope.temporaryChanges === undefined ? start : 'resume');
+    // `scope.temporaryChanges` is set only when an unfinished run is checked.
+    const command = chooseRetryCommand(getRunSpec(config), targets, scope.temporaryChanges !== undefined);
     const findings = applyAcceptances(runPreflightChecks(cluster, config, { when: 'start', targets, ...scope }), accepted, command);
     return deferRebootBlockers(hideFollowOnFindings(findings, cluster, config), cluster, config);
   },
@@ -70,3 +65,16 @@ export const pveStage: NodePatchStage = {
   planRevertSteps,
   planRevertStepsAtPause,
 };
+
+/** Returns the subcommand that the advice of a finding names. */
+function chooseRetryCommand({ purpose, schedule }: RunSpec, targets: RunTargets | undefined, isUnfinished: boolean): AcceptingCommand {
+  switch (purpose.kind) {
+    case 'patch':
+    case 'reboot-only':
+      return isUnfinished ? 'resume' : formatCommandWithScope('run', { targets, schedule });
+    case 'drain':
+      return isUnfinished ? 'resume' : `drain ${purpose.node}`;
+    case 'node-rollback':
+      return formatRollbackArguments(toRollbackRequest(purpose.rollback));
+  }
+}

@@ -198,7 +198,7 @@ export const unifiStage: MachinePatchStage = {
   steps,
   plan: async (runtime, cluster) => {
     const controllers = listUnifiControllers(runtime.config).map(([title, settings]) => ({ title, settings }));
-    const selected = selectTargets({ machines: controllers, skippedMachines: [] }, name, runtime.targets);
+    const selected = selectTargets({ machines: controllers, skippedMachines: [] }, name, runtime.config.spec?.scope.targets);
     const plans = await Promise.all(
       selected.machines.map(async ({ title: controller, settings }): Promise<StagePlan> => {
         const plan = await runOrReturnSkipReason(controller, runtime, async () => {

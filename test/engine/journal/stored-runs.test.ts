@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
 import {
-  removeStaleResumeMarker,
+  findRunOfStaleMarker,
   findUnfinishedRun,
   deleteOldRuns,
   listRuns,
@@ -102,17 +102,14 @@ test('returns the last ten patch runs, however many drains came after them', asy
   });
 });
 
-for (const [over, kept] of [
-  [true, false],
-  [false, true],
-] as const)
-  test(over ? 'removes the resume marker of a finished run' : 'keeps the resume marker of a running run', async () => {
+for (const over of [true, false])
+  test(over ? 'the resume marker of a finished run is stale' : 'the resume marker of a running run is not stale', async () => {
     const disk = await onDisk(async (disk, clock) => {
       await begin(disk, clock, '20260301-0400-aaaa', over);
       await writeResumeMarker(disk.open(), '20260301-0400-aaaa');
-      assert.equal((await removeStaleResumeMarker(disk.open()))?.run, over ? '20260301-0400-aaaa' : undefined);
+      assert.equal((await findRunOfStaleMarker(disk.open()))?.run, over ? '20260301-0400-aaaa' : undefined);
     });
-    assert.equal(disk.files.has('unfinished'), kept);
+    assert.equal(disk.files.has('unfinished'), true);
   });
 
 test('reads only the newest run and those that need attention, even with years of history', async () => {

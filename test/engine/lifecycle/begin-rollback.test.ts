@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planRollback, prepareRollback } from '../../../src/engine/lifecycle/begin-rollback.ts';
+import { planRollback, specifyRollback } from '../../../src/engine/lifecycle/begin-rollback.ts';
 import type { PreflightCheckScope } from '../../../src/engine/runtime.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';
@@ -22,12 +22,14 @@ async function create(resolved: Rollback | Finding) {
 
 test('passes on why there can be no rollback', async () => {
   const { harness, plan } = await create(refusal);
-  assert.deepEqual([await prepareRollback(harness.runtime, request), await plan()], [refusal, refusal]);
+  assert.deepEqual([await specifyRollback(harness.runtime, request), await plan()], [refusal, refusal]);
 });
 
-test('prepares a runtime that rolls back and upgrades nothing', async () => {
-  const runtime = await prepareRollback((await create(rollback)).harness.runtime, request);
-  assert.deepEqual('config' in runtime && [runtime.config.rollback, runtime.config.upgrade], [rollback, 'none']);
+test('specifies a run that rolls back only the node', async () => {
+  assert.deepEqual(await specifyRollback((await create(rollback)).harness.runtime, request), {
+    purpose: { kind: 'node-rollback', rollback },
+    scope: { only: ['pve2'] },
+  });
 });
 
 test('checks and plans only the node', async () => {

@@ -17,6 +17,7 @@ import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createTimerService } from '../../builders/stored-approval.ts';
 import { EngineHarness } from '../harness.ts';
+import { withSpec } from '../../builders/run-spec.ts';
 
 const folder = new URL('../../released/0.3.0/approvals/', import.meta.url);
 /** Digests were computed differently up to 0.3.0. What that release stored must still be honoured. */
@@ -122,7 +123,7 @@ test("the default schedule's approved targets do not limit a named schedule", as
   const targets = { requested: ['tag:web'], nodes: [], machines: [], unpatchedGuests: [] };
   const digest = await harness.drive(savePlanByDigest(store, buildTestPlan({ targets })));
   await harness.drive(saveApproval(store, { digest, atMs: 0 }));
-  assert.equal(await readApprovedTargets(store, { timer: 'approved-plans', runSchedule: { name: 'nightly' } }), undefined);
+  assert.equal(await readApprovedTargets(store, { timer: 'approved-plans', ...withSpec({ schedule: { name: 'nightly' } }) }), undefined);
 });
 
 test('withdraws the approval of one schedule or of all, and names those that had one', async () => {

@@ -14,6 +14,7 @@ import type { PackageSet, WithheldUpdate } from '../../../src/model/packages/pac
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
+import { withSpec } from '../../builders/run-spec.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
 const nano = { name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian' };
@@ -34,7 +35,7 @@ async function listLimitedMachines(
   trigger: RunTrigger,
   run?: UnfinishedRun,
 ): Promise<readonly string[] | undefined> {
-  const { approvedVersions } = (await withApprovedVersions(runtime, trigger, run)).config;
+  const approvedVersions = (await withApprovedVersions(runtime, trigger, run)).config.spec?.approval?.versions;
   return approvedVersions && [...approvedVersions.keys()];
 }
 
@@ -56,7 +57,7 @@ test('limits each machine to its approved packages, and one that had nothing to 
   const { config } = await withApprovedVersions(runtime, timer);
   const none = { changes: [], removals: [], keptBack: [] };
   assert.equal(config.timer, 'approved-plans');
-  assert.deepEqual(Object.fromEntries(config.approvedVersions ?? []), {
+  assert.deepEqual(Object.fromEntries(config.spec?.approval?.versions ?? []), {
     pve2: { ...none, changes: [nano] },
     'ct 201 (dns)': none,
     current: none,
@@ -135,7 +136,10 @@ test('marks only the approved turns that an obstacle prevents', async () => {
   ] as const;
   const plan = buildTestPlan({ skippedMachines: skips.map((skip) => ({ ...skip, why: '' })) });
   assert.equal(limitPlanToApproval(plan, runtime), plan);
-  assert.deepEqual(limitPlanToApproval(plan, { ...runtime, config: { ...runtime.config, approvedPlan: buildTestPlan() } }), plan);
+  assert.deepEqual(
+    limitPlanToApproval(plan, { ...runtime, config: { ...runtime.config, ...withSpec({ approval: { plan: buildTestPlan() } }) } }),
+    plan,
+  );
   const { skippedMachines } = limitPlanToApproval(plan, await withApprovedVersions(runtime, timer));
   assert.deepEqual(
     skippedMachines.map(({ hasApprovedWork }) => hasApprovedWork),

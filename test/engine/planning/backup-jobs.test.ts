@@ -7,6 +7,8 @@ import type { MachineStep } from '../../../src/model/plan/step.ts';
 import { clusterState, config, guest } from '../../builders/cluster.ts';
 import { buildMachineStep, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
+import { forDrain, forRollback } from '../../builders/run-spec.ts';
+import type { Rollback } from '../../../src/model/run/rollback.ts';
 
 const guests = [guest(101, { pool: 'shop' }), guest(102, { node: 'pve2' }), guest(103, { unknownGroups: ['pool'] })];
 const cluster: ClusterState = { ...clusterState({ guests }), mayHaveBackupJobs: true };
@@ -40,7 +42,7 @@ test("lists the jobs that a drain or a guest's upgrade could disturb", async () 
 });
 
 test('lists none for a manual drain or a rollback, or if the jobs are absent or unreadable', async () => {
-  for (const runtime of [createRuntime({ manualNode: 'pve2' }), createRuntime({ rollback: { node: 'pve2' } }), createRuntime({}, 1)])
+  for (const runtime of [createRuntime(forDrain('pve2')), createRuntime(forRollback({ node: 'pve2' } as Rollback)), createRuntime({}, 1)])
     assert.deepEqual(await listAffected(drain, runtime), []);
   assert.deepEqual(await listAffected(drain, createRuntime(), clusterState({ guests })), []);
 });

@@ -11,6 +11,7 @@ import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts
 import { clusterState, config, guest } from '../../builders/cluster.ts';
 import { buildNodeStep, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
+import { forRollback } from '../../builders/run-spec.ts';
 
 const world: WorldSpec = {
   ...threeNodeWorld,
@@ -56,7 +57,10 @@ test('a rollback restarts the containers that it brings back, but not the VMs th
     { kind: 'guest-moved', vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve3', to: 'pve2' },
   ];
   const rollback: Rollback = { kind: 'kernel', node: 'pve3', from: '6.14.11-5-pve', to: '6.14.8-2-pve', rejects: [], inherited };
-  assert.deepEqual(listGuestsDisruptedBySteps([], buildTestPlan(), context.getClusterState(), { ...runtime.config, rollback }), [ca]);
+  assert.deepEqual(
+    listGuestsDisruptedBySteps([], buildTestPlan(), context.getClusterState(), { ...runtime.config, ...forRollback(rollback) }),
+    [ca],
+  );
 });
 
 test('a move to another node restarts a container, but not a VM that migrates live or a guest that stays', () => {

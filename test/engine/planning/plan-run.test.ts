@@ -11,6 +11,8 @@ import type { Rollback } from '../../../src/model/run/rollback.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness, type HarnessOptions } from '../harness.ts';
+import { withScope } from '../../builders/run-spec.ts';
+import type { RunScope } from '../../../src/model/run/run-spec.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
 const operator: RunTrigger = { kind: 'operator' };
@@ -130,18 +132,20 @@ for (const [what, options, approvedAfterMs, isPlanned, isKept] of leftovers)
   });
 
 const restart = (options: string): string => `review the new plan: proxroll plan${options}; then: proxroll run${options} --plan DIGEST`;
-const restarts: readonly [began: HarnessOptions['began'], changes: Partial<Runtime>, advice: string][] = [
+const restarts: readonly [began: HarnessOptions['began'], scope: Partial<RunScope>, advice: string][] = [
   [{ rebootOnly: 'due' }, {}, restart('')],
   [{ only: ['pve2'], rebootOnly: 'all' }, {}, restart(' --node pve2 --reboot-only')],
-  [{}, { onlyStages: ['pve'] }, restart(' --stage nodes')],
+  [{}, { stages: ['pve'] }, restart(' --stage nodes')],
   [{ only: ['pve2'], targets }, {}, restart(' pve2 tag:web')],
   [{ only: ['pve2'], schedule: { name: 'nightly' } }, {}, restart(' --schedule nightly')],
   [{ manualNode: 'pve2' }, {}, 'then: proxroll drain pve2'],
 ];
-for (const [began, changes, advice] of restarts)
+for (const [began, scope, advice] of restarts)
   test(`pauses if the requested plan has changed, and advises: ${advice}`, async () => {
     const harness = await createRun({ began: { ...began, approved: otherDigest } });
-    const { code, reason } = await harness.driveToPause(admit(harness, operator, changes));
+    const { code, reason } = await harness.driveToPause(
+      admit(harness, operator, { config: { ...harness.runtime.config, ...withScope(scope) } }),
+    );
     assert.deepEqual(
       [code, reason.headline, reason.advice.replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
       ['plan.moved', 'the cluster has changed since plan 0123456789ab was approved', `proxroll cancel; ${advice}`, []],

@@ -13,6 +13,7 @@ import type { Finding } from '../../../src/model/run/finding.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { EngineHarness } from '../harness.ts';
 import { buildNodeStep, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
+import { withScope, withSpec } from '../../builders/run-spec.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
 const anyPlan = { timer: 'any-plan' };
@@ -114,14 +115,16 @@ test('refuses the timer a plan until it is approved, and then binds the run to i
   assert.deepEqual(summarize(await start(timer)), ['begin', digest]);
 });
 
-for (const [what, only, stages] of [
+for (const [what, only, scope] of [
   ['nodes', ['pve2'], {}],
-  ['stages', [], { onlyStages: ['pve'] }],
+  ['stages', [], { stages: ['pve'] }],
   ['targets', [], { targets: { requested: ['tag:web'], nodes: [], machines: [], unpatchedGuests: [] } }],
 ] as const)
   test(`saves a plan for selected ${what} for approval, but not as the plan of the whole cluster`, async () => {
     const { harness, store, start } = await createStart(approvedPlans);
-    const digest = getDigestToApprove(await start(timer, { only }, { ...harness.runtime, ...stages }));
+    const digest = getDigestToApprove(
+      await start(timer, { only }, { ...harness.runtime, config: { ...harness.runtime.config, ...withScope({ only, ...scope }) } }),
+    );
     assert.notEqual(await findPlanByDigest(store, digest), undefined);
     assert.equal(await readNewestFullPlan(store), undefined);
   });
@@ -235,7 +238,7 @@ for (const [what, reduced, finding, expected] of [
     });
     await harness.drive(saveApproval(store, { digest: await harness.drive(savePlanByDigest(store, upgradeOnly)), atMs: 0 }));
     const runtime = withNodeStage(
-      { ...harness.runtime, config: { ...harness.runtime.config, approvedPlan: upgradeOnly } },
+      { ...harness.runtime, config: { ...harness.runtime.config, ...withSpec({ approval: { plan: upgradeOnly } }) } },
       {
         plan: (_cluster, { nodeLimits }) => (nodeLimits === undefined ? stoppingDb : reduced),
         check: (_cluster, { nodeLimits }, { refreshed }) => (refreshed === true && nodeLimits === undefined ? [finding] : []),

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MachinePatchStage, Runtime } from '../../../src/engine/runtime.ts';
-import { withoutCompletedMachines } from '../../../src/engine/schedules/retry-scope.ts';
 import { clusterState, config } from '../../builders/cluster.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
+import { applyRunSpec } from '../../../src/engine/lifecycle/set-up-run.ts';
+import { specifyRequestedRun } from '../../../src/model/run/run-spec.ts';
 
 const cluster = clusterState();
 const skip = (subject: string) => ({ subject, why: 'skipped' });
@@ -18,14 +19,14 @@ const nodes = { plan: () => buildTestPlan({ skippedMachines: ['pve1', 'pve3'].ma
 const runtime = { config: config(), stages: { nodes, later: [stage, { ...stage, refresh }] } } as unknown as Runtime;
 
 test('a regular start, and a retry of everything, keep their stages', () => {
-  assert.equal(withoutCompletedMachines(runtime, undefined), runtime);
-  const retry = withoutCompletedMachines(runtime, []);
+  assert.equal(applyRunSpec(runtime, specifyRequestedRun({})).stages, runtime.stages);
+  const retry = applyRunSpec(runtime, specifyRequestedRun({ completedMachines: [] }));
   assert.equal(retry.stages, runtime.stages);
-  assert.deepEqual(retry.config.completedMachines, []);
+  assert.deepEqual(retry.config.spec?.scope.completedMachines, []);
 });
 
 test('a retry neither refreshes, patches nor lists a completed machine', async () => {
-  const retry = withoutCompletedMachines(runtime, ['pve1', 'web', 'nas']);
+  const retry = applyRunSpec(runtime, specifyRequestedRun({ completedMachines: ['pve1', 'web', 'nas'] }));
   const [plain, refreshing] = retry.stages.later;
   const { skipsBlockedWork, skippedMachines } = retry.stages.nodes.plan(cluster, retry.config, []);
   assert.deepEqual([skipsBlockedWork, skippedMachines], [true, [skip('pve3')]]);

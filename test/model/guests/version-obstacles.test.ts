@@ -10,6 +10,7 @@ import {
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../src/model/query-result.ts';
 import { clusterState, guest, node } from '../../builders/cluster.ts';
+import { forDrain } from '../../builders/run-spec.ts';
 
 const withVersions = (name: string, manager: string, qemu: string) =>
   node(name, { facts: { versions: knownValue({ 'pve-manager': manager, 'pve-qemu-kvm': qemu }) } });
@@ -96,9 +97,9 @@ for (const [from, to, manualNode, isDowngraded, isOneWay] of [
     const pending = knownValue({ ...emptyPackageSet, changes: [{ name: 'pve-manager', from, to, origin: 'Proxmox' }] });
     const home = node('pve2', { facts: { versions: knownValue({ 'pve-manager': from }), pending } });
     const cluster = clusterState({ nodes: [withVersions('pve1', '9.3.1', '11.1.3-1'), home, withVersions('pve3', '9.2.11', '11.1.3-1')] });
-    assert.equal(isDowngradedBelowUids('pve2', cluster, { manualNode }), isDowngraded);
-    assert.equal(isOneWayTarget('pve1', 'pve2', cluster, { manualNode }), isOneWay);
-    assert.equal(isOneWayTarget('pve3', 'pve2', cluster, { manualNode }), false);
+    assert.equal(isDowngradedBelowUids('pve2', cluster, forDrain(manualNode)), isDowngraded);
+    assert.equal(isOneWayTarget('pve1', 'pve2', cluster, forDrain(manualNode)), isOneWay);
+    assert.equal(isOneWayTarget('pve3', 'pve2', cluster, forDrain(manualNode)), false);
   });
 
 for (const [machine, server, obstacles] of [

@@ -13,6 +13,7 @@ import {
 } from '../../../src/stages/os-patching/command-only.ts';
 import type { MachineToPatch } from '../../../src/stages/os-patching/machine.ts';
 import { config, guest } from '../../builders/cluster.ts';
+import { withSpec } from '../../builders/run-spec.ts';
 
 const system = (...family: readonly [string, ...string[]]) => ({ id: family[0], family, name: family[0] });
 const host = (settings: Partial<MachineSettings> = {}): MachineToPatch => ({
@@ -94,7 +95,7 @@ for (const [what, machine, runsSystemd, remedy] of [
 test('only a schedule for security updates leaves out the machines that a command updates', () => {
   const other = { ...host(), title: 'wiki' };
   const selection = { machines: [host(withCommand), other], skippedMachines: [{ subject: 'printer', why: 'it is off' }] };
-  const scheduled = (upgrade: 'security' | 'full') => ({ ...config(), runSchedule: { name: 'nightly', upgrade } }) as Config;
+  const scheduled = (upgrade: 'security' | 'full') => ({ ...config(), ...withSpec({ schedule: { name: 'nightly', upgrade } }) }) as Config;
   assert.deepEqual(skipCommandOnlyMachines(selection, config()), selection);
   assert.deepEqual(skipCommandOnlyMachines(selection, scheduled('full')), selection);
   assert.deepEqual(skipCommandOnlyMachines(selection, scheduled('security')), {

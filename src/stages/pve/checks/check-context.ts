@@ -1,5 +1,4 @@
 /** Defines the input of a check: the cluster state, the nodes to check, and the run's own temporary changes. */
-import type { Config } from '../../../config/schema.ts';
 import type { Finding, FindingSeverity } from '../../../model/run/finding.ts';
 import type { RunTargets } from '../../../model/plan/targets.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
@@ -14,6 +13,8 @@ import { isNodeExcluded, isRebootHeldBack } from '../../../config/node-settings.
 import { findPinnedGuestsSkipReason } from '../plan/pinned-guests.ts';
 import { getDrainScope, isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { findManualNode, findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 export type PreflightScope =
   /**
@@ -55,7 +56,7 @@ export type PreflightCheck = (context: PreflightContext) => PreflightCheckFindin
 
 export interface PreflightContext {
   readonly cluster: ClusterState;
-  readonly config: Config;
+  readonly config: RunConfig;
   readonly scope: PreflightScope;
   /** The node that `proxroll drain` empties for manual maintenance. It is missing for all other runs. */
   readonly manualNode?: string;
@@ -87,18 +88,18 @@ export interface ClusterChangesOwnedByRun {
   readonly noout: readonly string[];
 }
 
-export function createPreflightContext(observed: ClusterState, config: Config, scope: PreflightScope): PreflightContext {
+export function createPreflightContext(observed: ClusterState, config: RunConfig, scope: PreflightScope): PreflightContext {
   // Right before a reboot, only the pin that is really in place counts.
   const pinned = scope.when === 'before-node' && scope.reboots === true ? observed : withPlannedKernelPins(observed, config);
   const cluster = scope.when === 'start' ? withPlannedTurns(pinned, config, scope.only ?? []) : pinned;
   const inQuestion = cluster.nodes.filter((node) => isInScope(node, cluster, config, scope));
   const scopes = new Map(inQuestion.map((node) => [node.name, predictNodeDrainScope(node, cluster, config, scope)]));
-  const temporaryChanges = scope.temporaryChanges ?? config.rollback?.inherited ?? [];
+  const temporaryChanges = scope.temporaryChanges ?? findNodeRollback(config)?.inherited ?? [];
   return {
     cluster,
     config,
     scope,
-    ...omitUndefined({ manualNode: config.manualNode }),
+    ...omitUndefined({ manualNode: findManualNode(config) }),
     checkedNodes: inQuestion,
     hosts: inQuestion.flatMap(toReachableNode),
     allHosts: cluster.nodes.flatMap(toReachableNode),
@@ -152,7 +153,7 @@ export function willTakeNodeOutOfService(node: string, context: PreflightContext
 }
 
 /** Returns whether the checks cover this node. A node that was meant to be patched is covered even if it is unreachable. */
-function isInScope(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): boolean {
+function isInScope(node: NodeFacts, cluster: ClusterState, config: RunConfig, scope: PreflightScope): boolean {
   if (scope.when === 'before-node' && node.name !== scope.node) return false;
   const only = scope.when === 'start' ? (scope.only ?? []) : [];
   if (!node.host.answered) return !isNodeExcluded(config, node.name) && (only.length === 0 || only.includes(node.name));
@@ -164,7 +165,7 @@ function isInScope(node: NodeFacts, cluster: ClusterState, config: Config, scope
  * Predicts which guests will leave a node. Returns `all` if the node's pending packages are unknown. Also returns `all` for the
  * node currently being patched if it has nothing left to install, because this check then directly precedes the node's reboot.
  */
-function predictNodeDrainScope(node: NodeFacts, cluster: ClusterState, config: Config, scope: PreflightScope): DrainScope {
+function predictNodeDrainScope(node: NodeFacts, cluster: ClusterState, config: RunConfig, scope: PreflightScope): DrainScope {
   if (!node.host.answered || !node.host.facts.pending.known) return 'all';
   if (scope.when === 'before-node' && scope.reboots === true) return 'all';
   const planned = buildNodePlan(node.name, cluster, config, canTryInstalledVersions(node.name, cluster, config));

@@ -3,7 +3,6 @@
  * work, which also shows what that means for the other nodes, such as a missing canary or a migration target that stays too old.
  */
 import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
-import type { Config } from '../../../config/schema.ts';
 import type { PreflightCheckScope } from '../../../engine/runtime.ts';
 import { isGuestEnrolled } from '../../../gates/health-baseline.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -16,6 +15,7 @@ import { getMigrationOptions } from '../placement/targets.ts';
 import { hideFollowOnFindings } from './follow-on-findings.ts';
 import { runPreflightChecks, type CheckName } from './preflight.ts';
 import { mayPatchGuest } from './run-scope.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /**
  * What a finding about one node or its guests skips. Any other check may show a failed node, an update that does harm or a cluster without
@@ -54,7 +54,7 @@ const skipsByCheck: Readonly<Record<string, 'reboot' | 'node'>> = {
  */
 export function decideNodeLimits(
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   selection: PreflightCheckScope,
   refreshFailures: readonly Finding[] = [],
 ): readonly NodeLimit[] {
@@ -84,7 +84,12 @@ export function decideNodeLimits(
 }
 
 /** Returns the next stricter limit of a node that any of the blockers is about. */
-export function findLimitOfNode(node: string, blockers: readonly Finding[], cluster: ClusterState, config: Config): NodeLimit | undefined {
+export function findLimitOfNode(
+  node: string,
+  blockers: readonly Finding[],
+  cluster: ClusterState,
+  config: RunConfig,
+): NodeLimit | undefined {
   const own = blockers.filter((blocker) => listAffectedNodes(blocker, cluster).includes(node));
   if (own.length === 0 || isNodeLeftAlone(config, node)) return undefined;
   const skips = findNodeLimit(config, node) === undefined && own.every(({ check }) => skipsByCheck[check] !== 'node') ? 'reboot' : 'node';
@@ -97,7 +102,7 @@ export function findRemainingObstacle(
   node: string,
   checks: readonly string[],
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): Obstacle | undefined {
   const scope = { when: 'start', only: [], refreshed: true } as const;
   const blockers = runPreflightChecks(cluster, config, scope).filter((finding) => {
@@ -124,7 +129,7 @@ function listAffectedGuests({ subject, guests = [subject] }: Finding, cluster: C
 }
 
 /** A device or a local disk stays, whereas a lock or a forgotten ISO image may be gone tomorrow. */
-function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: Config): boolean {
+function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: RunConfig): boolean {
   if (blocker.check !== 'guest-moves') return ['quorum', 'storage-servers', 'guest-policy', 'new-kernel'].includes(blocker.check);
   return listAffectedGuests(blocker, cluster).every(({ lock: _lock, ...guest }) => {
     const ejected = mapQueryResult(guest.config, (own) => ({ ...own, volumes: own.volumes.filter(({ use }) => use !== 'iso') }));

@@ -2,7 +2,6 @@
  * Runs the checks that must pass before a run starts and before each node is patched. The checks are pure functions of the cluster state,
  * so `proxroll check` can run the same ones. All findings are collected, so that one problem never hides another.
  */
-import type { Config } from '../../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { checkAlertmanager } from './cluster/alerts.ts';
@@ -41,6 +40,8 @@ import { checkCanaries } from './guests/canaries.ts';
 import { checkKernelSeries, checkLeadNode } from './nodes/kernel-waits.ts';
 import { isFindingReserved } from '../../../gates/reservations.ts';
 import { patchesNodes } from './run-scope.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 export type { PreflightScope } from './check-context.ts';
 
@@ -108,13 +109,14 @@ export type CheckName = (typeof preflightChecks)[number][0];
  * @param scope Describes what the run is about to do. Temporary changes that the run itself has made are not reported as problems.
  * @returns The findings in the order of the checks, except that a blocker whose fix is a run comes last, because the others may refuse that run.
  */
-export function runPreflightChecks(cluster: ClusterState, config: Config, scope: PreflightScope): readonly Finding[] {
+export function runPreflightChecks(cluster: ClusterState, config: RunConfig, scope: PreflightScope): readonly Finding[] {
   const context = createPreflightContext(cluster, config, scope);
   const { reservations } = config;
+  const purpose = getPurpose(config);
   const findings = preflightChecks.flatMap(([name, runCheck]) => {
     const drafts =
-      config.rollback !== undefined
-        ? runCheckForRollback(name, runCheck, context, config.rollback)
+      purpose.kind === 'node-rollback'
+        ? runCheckForRollback(name, runCheck, context, purpose.rollback)
         : context.manualNode === undefined
           ? [runCheck(context)].flat()
           : runCheckForDrain(name, runCheck, context);

@@ -4,7 +4,6 @@
  */
 import { isNodeExcluded, isNodeNeverRebooted, toRebootOnlyConfig } from '../../../config/node-settings.ts';
 import { listSchedules } from '../../../config/schedules.ts';
-import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { withPendingPackages } from '../../../model/cluster/node-versions.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
@@ -12,6 +11,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { hideFollowOnFindings } from './follow-on-findings.ts';
 import { checkSpaceForNextKernel } from './nodes/disk-space.ts';
 import { runPreflightChecks } from './preflight.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 export interface RebootReadiness {
   /** The findings of today's run, and a warning for each further obstacle. */
@@ -23,7 +23,7 @@ export interface RebootReadiness {
 /** Returns `undefined` if today's plan already reboots all nodes that it may. */
 export function assessRebootReadiness(
   { cluster, findings, plan }: { readonly cluster: ClusterState; readonly findings: readonly Finding[]; readonly plan: Plan },
-  config: Config,
+  config: RunConfig,
 ): RebootReadiness | undefined {
   const nodes = listRebootableNodes(cluster, config).filter((node) => plan.targets?.nodes.includes(node) !== false);
   if (nodes.every((name) => plan.nodePlans.some(({ node, rebootReasons }) => node === name && rebootReasons.length > 0))) return undefined;
@@ -40,16 +40,16 @@ export function assessRebootReadiness(
 }
 
 /** Without a schedule of its own, the configuration stands for all schedules, and any of them may allow a reboot. */
-function listRebootableNodes({ nodes }: ClusterState, config: Config): readonly string[] {
-  if (config.runSchedule?.stages?.includes('nodes') === false) return [];
-  const configs = [config, ...(config.runSchedule === undefined ? listSchedules(config).map((schedule) => schedule.config) : [])];
+function listRebootableNodes({ nodes }: ClusterState, config: RunConfig): readonly string[] {
+  if (config.spec?.schedule?.stages?.includes('nodes') === false) return [];
+  const configs = [config, ...(config.spec?.schedule === undefined ? listSchedules(config).map((schedule) => schedule.config) : [])];
   return nodes
     .map(({ name }) => name)
     .filter((node) => !isNodeExcluded(config, node) && configs.some((one) => !isNodeNeverRebooted(one, node)));
 }
 
 /** By the time of that reboot, the nodes have today's updates. Its usual cause is a new kernel. */
-function checkReboots(today: ClusterState, config: Config, only: readonly string[]): readonly Finding[] {
+function checkReboots(today: ClusterState, config: RunConfig, only: readonly string[]): readonly Finding[] {
   const cluster = { ...today, nodes: today.nodes.map((node) => (only.includes(node.name) ? withPendingPackages(node) : node)) };
   const rebooting = { ...toRebootOnlyConfig(config), windows: [] };
   const kernelSpace = cluster.nodes.flatMap(({ name, host }) =>

@@ -1,5 +1,4 @@
 /** Decides how each check applies to `proxroll rollback`. The bad update may have damaged the node, which must not prevent the repair. */
-import type { Config } from '../../../config/schema.ts';
 import { assessRepair } from '../../../gates/repair.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
@@ -13,6 +12,8 @@ import {
   describeStrandedGuests,
   formatDamagedPoolAdvice,
 } from './repair-findings.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 const skippedChecks: readonly string[] = [
   'end-of-support',
@@ -125,7 +126,8 @@ function isInForeignMaintenance(node: string, { cluster, ownedByRun }: Preflight
  * Turns the findings that only forbid the drain and the reboot into warnings, so that a rollback still rejects the bad kernel and pins the
  * previous one. Its turn asks the checks again after the pin. Apply acceptances first, because only a blocker can be accepted.
  */
-export function deferRebootBlockers(findings: readonly Finding[], cluster: ClusterState, { rollback }: Config): readonly Finding[] {
+export function deferRebootBlockers(findings: readonly Finding[], cluster: ClusterState, config: RunConfig): readonly Finding[] {
+  const rollback = findNodeRollback(config);
   if (rollback?.kind !== 'kernel' || !isQuorate(cluster)) return findings;
   return findings.map((finding) => {
     if (!isBlockingFinding(finding) || !rebootChecks.includes(finding.check)) return finding;

@@ -3,14 +3,14 @@ import { isNodeExcluded } from '../../../config/node-settings.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { matchesTarget } from '../../../model/plan/targets.ts';
 import type { PreflightContext } from './check-context.ts';
+import { findInterventionNode } from '../../../model/run/purpose.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 export type RunScopeContext = Pick<PreflightContext, 'cluster' | 'config' | 'scope'>;
 
 /** A run whose targets or stages leave out the nodes has them all excluded. */
 export function patchesNodes({ cluster, config }: RunScopeContext): boolean {
-  return (
-    config.manualNode !== undefined || config.rollback !== undefined || cluster.nodes.some(({ name }) => !isNodeExcluded(config, name))
-  );
+  return findInterventionNode(getPurpose(config)) !== undefined || cluster.nodes.some(({ name }) => !isNodeExcluded(config, name));
 }
 
 function mayRunStage(stage: 'guests' | 'machines', { config, scope }: RunScopeContext): boolean {
@@ -18,7 +18,7 @@ function mayRunStage(stage: 'guests' | 'machines', { config, scope }: RunScopeCo
   const { targets, only = [] } = scope;
   return (
     targets?.machines.some((machine) => machine.stage === stage) ??
-    (only.length === 0 && config.runSchedule?.stages?.includes(stage) !== false)
+    (only.length === 0 && config.spec?.schedule?.stages?.includes(stage) !== false)
   );
 }
 

@@ -10,12 +10,13 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult } from '../../../model/query-result.ts';
 import { guestStateQuery } from '../clients/guest-state.ts';
 import { tryQueries } from './try-read.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
 
 export async function addStatusOfIsolatedGuests(
   cluster: ClusterState,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<ClusterState> {
-  const node = cluster.nodes.find(({ name }) => isRepairedOutsideCluster(cluster, name, config.rollback));
+  const node = cluster.nodes.find(({ name }) => isRepairedOutsideCluster(cluster, name, findNodeRollback(config)));
   if (node === undefined || !cluster.guests.known) return cluster;
   const shell: HostShell = { shell: ports.shell, host: buildNodeConnectionTarget(node, cluster.ownNode) };
   const { processes, containers } = await tryQueries(shell, { processes: vmProcessesQuery, containers: runningContainersQuery });

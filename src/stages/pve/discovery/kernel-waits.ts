@@ -4,7 +4,6 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
 import { measureMsSinceFirstSeen } from '../../../engine/first-seen.ts';
 import { continueKernelPolicy } from '../../../engine/planning/kernel-policy.ts';
-import type { Config } from '../../../config/schema.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { decideKernelSeries, findNewKernelSeries, listSeriesPins } from '../../../gates/kernel-series.ts';
 import { listLeadNodePins, listPartlyWithheldSeries } from '../../../gates/lead-node.ts';
@@ -15,9 +14,10 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { PackageSet, WithheldVersion } from '../../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { KernelSeriesChange } from '../../../model/packages/kernel-series-change.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 interface WaitRuntime {
-  readonly config: Config;
+  readonly config: RunConfig;
   readonly ports: Pick<Ports, 'store' | 'clock'>;
 }
 

@@ -70,7 +70,6 @@ import { getAptCacheFreeBytes } from './node-selectors.ts';
 import { gib } from '../../../model/text/format.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, isEmptyPackageSet } from '../../../model/packages/package-set.ts';
-import type { Config } from '../../../config/schema.ts';
 import { omitOtherKernels } from '../../../model/cluster/boot.ts';
 import type { FastRebootFacts, HostFacts, HostQueryResult } from '../../../model/cluster/node.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
@@ -97,6 +96,8 @@ import { bootPartitionSpaceQuery } from '../clients/boot/partition-space.ts';
 import { resolveKernelLog } from './kernel-log.ts';
 import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
 import { readFstabDisks } from './fstab-disks.ts';
+import { findManualNode, findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
@@ -109,7 +110,7 @@ type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
  */
 export async function collectNodeFacts(
   target: HostShell,
-  config: Config,
+  config: RunConfig,
   ports: ObserverPorts,
   rejections: Promise<RejectionList>,
   kernelWaits: KernelWaits,
@@ -125,7 +126,7 @@ export async function collectNodeFacts(
 
 async function observeFacts(
   target: HostShell,
-  config: Config,
+  config: RunConfig,
   { clock, store }: ObserverPorts,
   rejections: Promise<RejectionList>,
   kernelWaits: KernelWaits,
@@ -251,7 +252,7 @@ async function observeFacts(
     rebootRequired: omitOtherKernels(listPackagesRequiringReboot(rebootMark, rebootPackages), kernel),
     // An expired hold is ignored. So is the hold of a node in manual maintenance, which would keep its own guests from returning.
     hold:
-      target.host.name === config.manualNode
+      target.host.name === findManualNode(config)
         ? knownValue('none')
         : mapQueryResult(results.hold, (files) => findActiveHold(files, config.plannedStartMs ?? clock.now())),
     versions: mapQueryResult(installed, pickVersionsComparedBetweenNodes),
@@ -338,10 +339,10 @@ async function readSelectedUpgrades(
   rejections: RejectionList,
   kernelWaits: KernelWaits,
   brokenRepositories: readonly string[] | undefined,
-  config: Config,
+  config: RunConfig,
   ports: ObserverPorts,
 ): Promise<Pick<HostFacts, 'pending' | 'fetchBytes'>> {
-  const { rollback } = config;
+  const rollback = findNodeRollback(config);
   if (rollback?.kind === 'package' && rollback.node === target.host.name)
     return runQueries(target, { pending: downgradeSimulationQuery(rollback.chosen) });
   const { upgrade } = getNodeSettings(config, target.host.name);
@@ -362,7 +363,7 @@ async function readSelectedUpgrades(
     selected.known && rebootsNodeForFixes(config, target.host.name)
       ? knownValue((await learnSecurityFixes(target, selected.value, ports, planningRetryAfterMs)).set)
       : selected;
-  const approved = config.approvedVersions?.get(target.host.name);
+  const approved = config.spec?.approval?.versions?.get(target.host.name);
   const pending = await limitToApprovedVersions(target, addKernelSeriesChange(marked, waits.value.series), approved);
   const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
   if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };

@@ -2,7 +2,6 @@
  * Keeps the timer from interrupting a node's other guests again for a drain that has failed. The guests that were stuck go first and alone.
  * If they cannot, the drain waits for a regular start of its schedule, and is tried at most weekly unless one of them has changed.
  */
-import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isHaManagedGuest } from '../../../model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -15,6 +14,7 @@ import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { findStorageServer } from './open-shutdown.ts';
 import { isGuestReadyToEvacuate } from './start-order.ts';
 import type { ShareServer } from '../../../model/run/health.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** This is less than a week, so that it is over when a weekly schedule starts again. */
 export const drainRetryDelayMs = 6.5 * 24 * 60 * 60_000;
@@ -31,7 +31,7 @@ export function getDrainRetryMs({ atMs, wasRetry }: FailedDrain): number {
  *
  * @param cluster - The cluster as it was before the drain.
  */
-export function delayDisruptiveDrain(node: string, limit: NodeLimit, cluster: ClusterState, config: Config): NodeLimit {
+export function delayDisruptiveDrain(node: string, limit: NodeLimit, cluster: ClusterState, config: RunConfig): NodeLimit {
   const stuck = listActiveGuests(cluster, node).filter((guest) => limit.stuckGuests?.some(({ vmid }) => vmid === guest.vmid));
   if (stuck.length === 0 || !wouldInterruptOthersFirst(node, stuck, cluster, config)) return limit;
   return { ...limit, evidence: limit.evidence === '' ? delayReason : `${limit.evidence}; ${delayReason}`, isLasting: true };
@@ -42,7 +42,7 @@ export function listStuckGuests(
   node: string,
   failed: FailedDrain | undefined,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): readonly GuestFacts[] {
   return listActiveGuests(cluster, node).filter((guest) =>
     failed?.guests.some(
@@ -52,7 +52,7 @@ export function listStuckGuests(
 }
 
 /** The HA manager chooses its own order, and a guest that others depend on must stop after them. */
-export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: Config, shareServers?: readonly ShareServer[]): boolean {
+export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: RunConfig, shareServers?: readonly ShareServer[]): boolean {
   if (isHaManagedGuest(guest, cluster) || findStorageServer(guest.vmid, { cachedCluster: cluster }) !== undefined) return false;
   const stopping = listActiveGuests(cluster, guest.node).filter((other) => chooseEvacuationMethod(other, cluster, config) === 'shutdown');
   return isGuestReadyToEvacuate(guest, stopping, cluster, config, shareServers);
@@ -62,14 +62,14 @@ export function canGoFirst(guest: GuestFacts, cluster: ClusterState, config: Con
 export function listDelayedDrains(
   records: readonly MachineRecord[],
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   buildPlan: () => Plan,
 ): readonly NodeLimit[] {
   const startMs = config.plannedStartMs ?? cluster.takenAtMs;
   return cluster.nodes.flatMap(({ name }): readonly NodeLimit[] => {
     const failed = findMachineRecord(records, name)?.failedDrain;
     if (failed === undefined) return [];
-    const notBeforeMs = config.completedMachines === undefined ? getDrainRetryMs(failed) : failed.atMs + drainRetryDelayMs;
+    const notBeforeMs = config.spec?.scope.completedMachines === undefined ? getDrainRetryMs(failed) : failed.atMs + drainRetryDelayMs;
     if (startMs >= notBeforeMs || startMs < failed.atMs - drainRetryDelayMs) return [];
     const stuck = listStuckGuests(name, failed, cluster, config);
     const mayStopLate = failed.guests.some(({ vmid, mayStop }) => mayStop === true && stuck.some((guest) => guest.vmid === vmid));
@@ -89,7 +89,7 @@ export function listDelayedDrains(
   });
 }
 
-function wouldInterruptOthersFirst(node: string, stuck: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+function wouldInterruptOthersFirst(node: string, stuck: readonly GuestFacts[], cluster: ClusterState, config: RunConfig): boolean {
   const goFirst = stuck.every((guest) => canGoFirst(guest, cluster, config));
   return listActiveGuests(cluster, node).some((other) => {
     const method = chooseEvacuationMethod(other, cluster, config);

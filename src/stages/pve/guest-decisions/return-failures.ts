@@ -16,6 +16,7 @@ import { hasOwnHaMaintenance } from './ha-evacuation.ts';
 import { listFailedTasks, listGuestsAbandonedByHa } from './ha-failures.ts';
 import { formatLogHint, getAttempts, type Situation } from './situation.ts';
 import { listUnavailableSharedStorages } from './start-order.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 /** A guest that is not back on its node, because it failed to start there or to migrate there. */
 export interface ReturnFailure extends GuestIdentity {
@@ -217,7 +218,7 @@ export function findNextNode(step: MoveGuestsBackStep, { plan, nodesDone }: RunS
 /** The nodes that wait for the lead node are in no plan yet. They would take its kernel in a later run, which knows of no failed start. */
 function describeNextNode(step: MoveGuestsBackStep, { run, config }: Situation): string | undefined {
   const hasBootedAsLead =
-    step.node === config.lead_node && config.rollback === undefined && run.steps.has(buildNodeStepId(step.node, 'reboot'));
+    step.node === config.lead_node && getPurpose(config).kind !== 'node-rollback' && run.steps.has(buildNodeStepId(step.node, 'reboot'));
   return findNextNode(step, run) ?? (hasBootedAsLead ? 'the next node' : undefined);
 }
 

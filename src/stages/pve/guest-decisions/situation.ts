@@ -1,7 +1,6 @@
 /** Defines everything that a decision about guests may depend on. */
 import type { GuestCommandFailureKind, GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
-import type { Config } from '../../../config/sections/top-level.ts';
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
 import type { Obstacle } from '../../../engine/safety/obstacles.ts';
@@ -19,6 +18,7 @@ import type { RefreshedClusterState } from '../discovery/refresh.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import type { ShareServer } from '../../../model/run/health.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 export type GuestRef = Pick<GuestFacts, 'node' | 'vmid' | 'kind'>;
 
@@ -172,7 +172,7 @@ export interface StepMemory {
 
 export interface Situation {
   readonly run: RunState;
-  readonly config: Config;
+  readonly config: RunConfig;
   /** The cluster as it was last read in full. */
   readonly cachedCluster: ClusterState;
   readonly timeline: Timeline;

@@ -1,5 +1,4 @@
 /** Translates the cluster state into a problem for the placement solver, and solves it. */
-import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   isMethodUsableForRebalancing,
@@ -26,6 +25,8 @@ import { hasMixedNodeVersions, lacksUidSupport, supportsUids, withPendingPackage
 import { listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
 import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
 import { listWorsenedNodes } from '../../../gates/open-damage.ts';
+import { findManualNode } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** Holds the solver's input and output, along with the guests that its indexes refer to. */
 export interface GuestMoveSearchResult {
@@ -50,7 +51,7 @@ export function searchGuestMoves(
   leaving: readonly string[],
   upgradingQemu: readonly string[],
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   otherNodes: readonly string[] = [],
   haOnly: readonly string[] = [],
 ): GuestMoveSearchResult {
@@ -65,7 +66,7 @@ export function searchGuestMoves(
     upgradingQemu,
     config.guests,
     config.return_guests,
-    config.manualNode,
+    findManualNode(config),
     config.limits,
     listNodesWithout('receive_guests', config),
   ]);
@@ -95,7 +96,7 @@ function solveWithout(avoided: readonly string[], problem: PlacementProblem): Pl
 }
 
 /** Returns whether the guest's policy and state let proxroll or the HA manager migrate it when its node is drained. */
-function isMigratedOnDrain(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
+function isMigratedOnDrain(guest: GuestFacts, cluster: ClusterState, config: RunConfig): boolean {
   if (guest.template || !guest.memoryBytes.known || guest.ha?.requested === 'stopped') return false;
   return (
     evacuationNeedsTargetNode(chooseEvacuationMethod(guest, cluster, config)) &&
@@ -109,7 +110,7 @@ function buildPlacementProblem(
   haOnly: readonly string[],
   upgradingQemu: readonly string[],
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   avoidedByHaGuests: readonly string[] = [],
 ): { readonly problem: PlacementProblem; readonly guests: readonly GuestFacts[] } {
   const names = cluster.nodes.map((node) => node.name);
@@ -200,7 +201,7 @@ function describeMover(
   method: EvacuationMethod,
   names: readonly string[],
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   avoided: readonly string[],
 ): Pick<PlacementGuest, 'mover' | 'managed' | 'movesAhead' | 'noFailback'> {
   if (method !== 'ha-manager') return { mover: 'us' };

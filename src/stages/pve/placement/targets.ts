@@ -20,12 +20,13 @@ import { findGuestsWithoutDiskSpace, findDiskCapacityObstacles, type DiskCopyCan
 import type { DiskMigrationLimits } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, type GuestPolicyConfig } from '../../../model/guests/evacuation-method.ts';
 import { listNodesWithout, type NodesConfig } from '../../../config/node-settings.ts';
-import { isOneWayTarget, type ManualNodeSetting } from '../../../model/guests/version-obstacles.ts';
+import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
+import type { WithRunSpec } from '../../../model/run/run-spec.ts';
 
 export { hasLocalDisks } from '../../../model/guests/disks.ts';
 export { findMigrationObstacles } from '../../../model/guests/migration-obstacles.ts';
 
-export interface PlacementConfig extends GuestPolicyConfig, NodesConfig, ManualNodeSetting {
+export interface PlacementConfig extends GuestPolicyConfig, NodesConfig, WithRunSpec {
   readonly limits: { readonly memory_reserve_percent: number } & DiskMigrationLimits;
   readonly return_guests?: boolean;
 }

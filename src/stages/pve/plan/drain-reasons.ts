@@ -8,6 +8,8 @@ import { formatShortList } from '../../../model/text/format.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
 import { getHostFacts, isHaInUse } from '../discovery/node-selectors.ts';
 import { isRebootCertain } from './required-reboot.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 type DrainSetting = Config['drain'];
 
@@ -17,9 +19,10 @@ interface PlannedUpgrade {
   readonly reboots: boolean;
 }
 
-export function chooseDrainScope(upgrade: PlannedUpgrade, cluster: ClusterState, config: Config): DrainScope {
+export function chooseDrainScope(upgrade: PlannedUpgrade, cluster: ClusterState, config: RunConfig): DrainScope {
   const { node, set, reboots } = upgrade;
-  if (config.rollback !== undefined && isRepairedOutsideCluster(cluster, config.rollback.node, config.rollback)) return 'none';
+  const rollback = findNodeRollback(config);
+  if (rollback !== undefined && isRepairedOutsideCluster(cluster, rollback.node, rollback)) return 'none';
   // No guest leaves early for a reboot that the upgrade may show to be needless. A drain that happens anyway empties the node for it.
   const isInDoubt = reboots && rebootsNodeForFixes(config, node) && !isRebootCertain(node, getHostFacts(cluster, node), set, config);
   if (isInDoubt && chooseDrainScope({ ...upgrade, reboots: false }, cluster, config) === 'none') return 'none';

@@ -2,7 +2,6 @@
  * Decides when guests with a shutdown policy are stopped. To minimise their downtime, they stop just before the reboot. They stop before
  * the upgrade only if one of its packages would cut their network.
  */
-import type { Config } from '../../../config/schema.ts';
 import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -12,6 +11,8 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/node-selectors.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /**
  * Upgrading these packages interrupts the guests' network; Debian's maintainer scripts stop openvswitch-switch and frr before unpacking.
@@ -29,13 +30,13 @@ export function findEarlyShutdownReason({ changes }: PackageSet): string | undef
  * Lists the guests that are shut down for this node's reboot. This includes guests that are about to start because the node has just
  * booted, and guests on other nodes whose disks it serves.
  */
-export function listGuestsToShutDown(node: string, cluster: ClusterState, config: Config): readonly GuestFacts[] {
+export function listGuestsToShutDown(node: string, cluster: ClusterState, config: RunConfig): readonly GuestFacts[] {
   const { uptimeS, services } = getHostFacts(cluster, node);
   // Guests may start at any time shortly after a boot, even once pve-guests has finished, because the HA manager starts its guests later.
   const mayAutostart =
     uptimeS.known && services.known && (uptimeS.value < guestAutostartTimeoutS || isAutostartingGuests(uptimeS.value, services.value));
   // A node outside the cluster starts no guest, and a rollback stops none there.
-  const known = isRepairedOutsideCluster(cluster, node, config.rollback) ? [] : valueOrDefault(cluster.guests, []);
+  const known = isRepairedOutsideCluster(cluster, node, findNodeRollback(config)) ? [] : valueOrDefault(cluster.guests, []);
   const guests = known.filter((guest) => guest.node === node && !guest.template);
   return [
     ...guests.filter(
@@ -90,7 +91,7 @@ export function scheduleGuestShutdown(
   node: string,
   pendingPackages: PackageSet,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   restartedVmids: readonly number[] = [],
 ): readonly Step[] {
   const isRestartedHere = (guest: GuestFacts): boolean =>
@@ -114,7 +115,7 @@ export function describeEarlyShutdown(
   node: string,
   pendingPackages: PackageSet,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): string | undefined {
   const guests = listGuestsToShutDown(node, cluster, config);
   const why = findEarlyShutdownReason(pendingPackages);

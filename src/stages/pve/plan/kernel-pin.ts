@@ -1,5 +1,4 @@
 /** Decides when a node's turn sets or lifts proxroll's own kernel pin, and predicts which kernel the node boots afterwards. */
-import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { KernelFacts, NodeFacts } from '../../../model/cluster/node.ts';
 import { emptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -7,6 +6,9 @@ import { getKernelRejectionTarget, isKernelRejected, type Rejection } from '../.
 import { compareVersions } from '../../../model/packages/version.ts';
 import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import { listKernelReleases } from './reboot-reasons.ts';
+import { findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
+import { isIntervention } from '../../../model/run/purpose.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 export interface PinReplacement {
   readonly kernel: string;
@@ -25,7 +27,7 @@ export function findKernelReplacingPin(
   { rollbackPin, installed }: KernelFacts,
   set: PackageSet,
   rejections: readonly Rejection[],
-  config: Pick<Config, 'new_kernel'>,
+  config: Pick<RunConfig, 'new_kernel'>,
 ): PinReplacement | undefined {
   if (rollbackPin === undefined) return undefined;
   const { kernel: pinned, badKernel } = rollbackPin;
@@ -41,10 +43,10 @@ export function findKernelReplacingPin(
 }
 
 /** Returns the kernel for which the node's next turn lifts the pin. The pin stays while the rejections cannot be read. */
-export function predictKernelReplacingPin({ name, host }: NodeFacts, cluster: ClusterState, config: Config): PinReplacement | undefined {
+export function predictKernelReplacingPin({ name, host }: NodeFacts, cluster: ClusterState, config: RunConfig): PinReplacement | undefined {
   const { rejections = knownValue([]) } = cluster;
   if (!host.answered || !host.facts.kernel.known || !rejections.known) return undefined;
-  if (config.rollback !== undefined || config.manualNode !== undefined) return undefined;
+  if (isIntervention(getPurpose(config))) return undefined;
   return findKernelReplacingPin(
     name,
     host.facts.kernel.value,
@@ -55,7 +57,7 @@ export function predictKernelReplacingPin({ name, host }: NodeFacts, cluster: Cl
 }
 
 /** Returns the cluster as it will be once the pins have been set or lifted, from which the reboots and their checks follow as usual. */
-export function withPlannedKernelPins(cluster: ClusterState, config: Config): ClusterState {
+export function withPlannedKernelPins(cluster: ClusterState, config: RunConfig): ClusterState {
   const nodes = cluster.nodes.map((node): NodeFacts => {
     const kernel = predictKernelFacts(node, cluster, config);
     return kernel === undefined || !node.host.answered
@@ -65,10 +67,10 @@ export function withPlannedKernelPins(cluster: ClusterState, config: Config): Cl
   return nodes.every((node, index) => node === cluster.nodes[index]) ? cluster : { ...cluster, nodes };
 }
 
-function predictKernelFacts(node: NodeFacts, cluster: ClusterState, config: Config): KernelFacts | undefined {
+function predictKernelFacts(node: NodeFacts, cluster: ClusterState, config: RunConfig): KernelFacts | undefined {
   if (!node.host.answered || !node.host.facts.kernel.known) return undefined;
   const now = node.host.facts.kernel.value;
-  const { rollback } = config;
+  const rollback = findNodeRollback(config);
   if (rollback?.kind === 'kernel' && rollback.node === node.name)
     return { ...(rollback.keepsPin === true ? now : withKernelOnPartitions(now, rollback.to)), expected: rollback.to, pinned: true };
   const later = predictKernelReplacingPin(node, cluster, config)?.kernel;

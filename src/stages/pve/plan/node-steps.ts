@@ -1,5 +1,4 @@
 /** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
-import type { Config } from '../../../config/schema.ts';
 import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
@@ -30,6 +29,8 @@ import {
 } from '../discovery/node-selectors.ts';
 import { planRollbackSteps, planUnpinSteps } from './rollback-steps.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /**
  * Plans a node's steps up to and including its package upgrade.
@@ -39,7 +40,7 @@ import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-
 export function planStepsUpToAndIncludingUpgrade(
   name: string,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   set: PackageSet,
   scope: DrainScope,
   rebootReasons: readonly string[],
@@ -70,7 +71,7 @@ export function planStepsAfterUpgrade(
   cluster: ClusterState,
   rebootReasons: readonly string[],
   emptied: 'no' | 'yes' | 'partly',
-  config: Config,
+  config: RunConfig,
   baseline?: NodeHealthBaseline,
   pendingPackages: PackageSet = emptyPackageSet,
 ): readonly Step[] {
@@ -79,7 +80,7 @@ export function planStepsAfterUpgrade(
   const steps: Step[] = [];
   if (reboots) {
     const why = rebootReasons.join('; ');
-    if (emptied !== 'yes' && !isRepairedOutsideCluster(cluster, name, config.rollback))
+    if (emptied !== 'yes' && !isRepairedOutsideCluster(cluster, name, findNodeRollback(config)))
       steps.push(...planDrainSteps(name, cluster, why, 'all'));
     if (listNodeOsds(cluster, name).length > 0)
       steps.push({
@@ -133,7 +134,7 @@ export function planStepsAfterUpgrade(
     steps.push({ id: buildNodeStepId(name, 'keep-kernel'), kind: 'keep-kernel', node: name, why: 'the new kernel works' });
   if (reboots && listNodeOsds(cluster, name).length > 0)
     steps.push({ id: buildNodeStepId(name, 'protect-off'), kind: 'protect-off', node: name, why: 'undoing a temporary change' });
-  if (reboots || emptied !== 'no' || config.rollback?.inherited !== undefined) {
+  if (reboots || emptied !== 'no' || findNodeRollback(config)?.inherited !== undefined) {
     if (isHaInUse(cluster))
       steps.push({ id: buildNodeStepId(name, 'maintenance-off'), kind: 'maintenance-off', node: name, why: 'undoing a temporary change' });
     steps.push({
@@ -187,7 +188,7 @@ export function planStepsAfterManualMaintenance(name: string, earlier: readonly 
   ];
 }
 
-function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: Config): KernelTrialBoot | undefined {
+function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: RunConfig): KernelTrialBoot | undefined {
   const forecast = setting === 'boot' ? undefined : predictKernelTrialBoot(facts, pendingPackages);
   return forecast?.kind === 'trial' ? forecast.trial : undefined;
 }
@@ -200,7 +201,7 @@ function planCleanUp(
   name: string,
   { kernel: before }: NodeHealthBaseline,
   cluster: ClusterState,
-  { clean_up: what, upgrade, unattended_upgrades: unattendedSetting }: Config,
+  { clean_up: what, upgrade, unattended_upgrades: unattendedSetting }: RunConfig,
 ): readonly Step[] {
   const facts = getHostFacts(cluster, name);
   const removes = unattendedSetting === 'remove' && facts.unattended?.known === true && facts.unattended.value;
@@ -229,7 +230,7 @@ function hasOldKernels({ kernel }: HostFacts): boolean {
 export function planStepsToRepeatOnResume(
   name: string,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   after: readonly Step[],
   temporaryChanges: readonly TemporaryChange[],
   isShutdownPending: boolean,
@@ -243,7 +244,7 @@ export function planStepsToRepeatOnResume(
       ? 'the node was taken out of HA maintenance mode, so guests may move back to it'
       : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)), scope);
   const drainSteps =
-    why === undefined || isRepairedOutsideCluster(cluster, name, config.rollback) ? [] : planDrainSteps(name, cluster, why, scope);
+    why === undefined || isRepairedOutsideCluster(cluster, name, findNodeRollback(config)) ? [] : planDrainSteps(name, cluster, why, scope);
   const hasNoout = ceph.known && ceph.value.kind === 'present' && hasNooutOnNode(ceph.value, name);
   return [
     ...drainSteps.filter((step) => step.kind !== 'maintenance-on' || !isInMaintenance),
@@ -255,7 +256,7 @@ export function planStepsToRepeatOnResume(
 function findReasonToDrainAgain(
   name: string,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   isShutdownPending: boolean,
   scope: DrainScope,
 ): string | undefined {

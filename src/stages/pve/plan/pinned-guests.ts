@@ -1,7 +1,6 @@
 /** Decides what happens to a node that has its own `reboot: never`, or whose reboot the timer skips, and guests that cannot leave it. */
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import { isRebootHeldBack } from '../../../config/node-settings.ts';
-import type { Config } from '../../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getGuestPolicy } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -13,9 +12,10 @@ import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 import { toSkipFields } from '../../../model/plan/skip-causes.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** Lists the titles of the running guests that prevent a drain, if the node has its own `reboot: never`. */
-export function listPinnedGuests(node: string, cluster: ClusterState, config: Config, scope: DrainScope = 'all'): readonly string[] {
+export function listPinnedGuests(node: string, cluster: ClusterState, config: RunConfig, scope: DrainScope = 'all'): readonly string[] {
   if (!isRebootHeldBack(config, node)) return [];
   return listActiveGuests(cluster, node)
     .filter((guest) => isGuestInDrainScope(guest, scope, cluster, config) && isPinned(guest, cluster, config))
@@ -23,7 +23,7 @@ export function listPinnedGuests(node: string, cluster: ClusterState, config: Co
 }
 
 /** A lock passes, and a fact that could not be read may become readable. The checks wait for both, so neither pins a guest. */
-function isPinned({ lock: _lock, ...guest }: GuestFacts, cluster: ClusterState, config: Config): boolean {
+function isPinned({ lock: _lock, ...guest }: GuestFacts, cluster: ClusterState, config: RunConfig): boolean {
   const policy = getGuestPolicy(guest, config);
   if (policy === 'block') return true;
   return guest.status.known && guest.config.known && !canEvacuateWithPolicy(policy, guest, cluster, config);
@@ -33,7 +33,7 @@ function isPinned({ lock: _lock, ...guest }: GuestFacts, cluster: ClusterState, 
  * Leaves a node out if its packages need a drain that its guests prevent. Installing only its other packages is no alternative, because
  * Proxmox does not support partial upgrades.
  */
-export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, config: Config): SkipReason | undefined {
+export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, config: RunConfig): SkipReason | undefined {
   const { host } = getNodeOrThrow(cluster, node);
   if (!isRebootHeldBack(config, node) || !host.answered || !host.facts.pending.known) return undefined;
   const set = host.facts.pending.value;
@@ -43,7 +43,7 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   if (limit !== undefined && scope !== 'none') return { why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
   const guests = listPinnedGuests(node, cluster, config, scope);
   if (guests.length === 0) return undefined;
-  const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.runSchedule)}`;
+  const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.spec?.schedule)}`;
   const why = `${need}, but ${formatList(guests)} cannot leave`;
   return { ...toSkipFields({ code: 'turn.skipped', headline: why, advice: remedy }), remedy, hasSkippedUpdates: true };
 }

@@ -3,7 +3,6 @@
  * targets are chosen during the drain, and the reboot is decided again after the upgrade.
  */
 import { compareNamesIgnoringCase } from '../../../model/text/compare-names.ts';
-import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { emptyPackageSet, isEmptyPackageSet } from '../../../model/packages/package-set.ts';
 import {
@@ -60,14 +59,17 @@ import { orderNodesByVersions, type VersionOrder } from './version-order.ts';
 import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
 import { listWorsenedNodes } from '../../../gates/open-damage.ts';
 import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
+import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
  *
  * @param only The nodes that the user selected. An empty list means all nodes.
  */
-export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
-  if (config.manualNode !== undefined) return buildDrainPlan(config.manualNode, cluster, config);
+export function buildClusterPlan(cluster: ClusterState, config: RunConfig, only: readonly string[]): Plan {
+  const purpose = getPurpose(config);
+  if (purpose.kind === 'drain') return buildDrainPlan(purpose.node, cluster, config);
   const { nodePlans, cluster: planned, skipped } = planTurns(cluster, config, only);
   const ordered = addGuestMovesToPlans(nodePlans, planned, config);
   return {
@@ -75,18 +77,18 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
     ...ordered,
     ...(config.nodeLimits?.[0] === undefined ? {} : { skipsBlockedWork: true }),
     nodePlans: addCanarySteps(ordered.nodePlans, cluster, config),
-    skippedMachines: config.rollback === undefined ? skipped : skipped.filter(({ subject }) => only.includes(subject)),
+    skippedMachines: purpose.kind === 'node-rollback' ? skipped.filter(({ subject }) => only.includes(subject)) : skipped,
   };
 }
 
 /** Returns the cluster by which a run's turns must be judged before it begins, so that each one sees the upgrades of the earlier ones. */
-export function withPlannedTurns(cluster: ClusterState, config: Config, only: readonly string[]): ClusterState {
-  return config.manualNode === undefined && hasMixedNodeVersions(cluster) ? planTurns(cluster, config, only).cluster : cluster;
+export function withPlannedTurns(cluster: ClusterState, config: RunConfig, only: readonly string[]): ClusterState {
+  return getPurpose(config).kind !== 'drain' && hasMixedNodeVersions(cluster) ? planTurns(cluster, config, only).cluster : cluster;
 }
 
 function planTurns(
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   only: readonly string[],
 ): VersionOrder & { readonly skipped: readonly SkippedMachine[] } {
   const inRun = cluster.nodes.filter((node) => findNodeSkipReason(node, config, only) === undefined);
@@ -106,13 +108,13 @@ function planTurns(
 }
 
 /** Plans `proxroll drain`. The plan is empty if the node is unknown or does not respond, which the checks report. */
-function buildDrainPlan(manualNode: string, cluster: ClusterState, config: Config): Plan {
+function buildDrainPlan(manualNode: string, cluster: ClusterState, config: RunConfig): Plan {
   const isReachable = cluster.nodes.some(({ name, host }) => name === manualNode && host.answered);
   const nodePlans = isReachable ? [buildManualNodePlan(manualNode, cluster, config)] : [];
   return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(nodePlans, cluster, config), skippedMachines: [], manualNode };
 }
 
-export function buildManualNodePlan(name: string, cluster: ClusterState, config: Config): NodePlan {
+export function buildManualNodePlan(name: string, cluster: ClusterState, config: RunConfig): NodePlan {
   const first = planStepsUpToManualMaintenance(name, cluster);
   return {
     node: name,
@@ -135,9 +137,9 @@ export type NodePlanResult =
  * @param hasCanaryTrial Gives the node a turn even if it has nothing to install.
  * @throws If the node is unreachable. Call `findNodeSkipReason` first.
  */
-export function buildNodePlan(name: string, observed: ClusterState, config: Config, hasCanaryTrial = false): NodePlanResult {
+export function buildNodePlan(name: string, observed: ClusterState, config: RunConfig, hasCanaryTrial = false): NodePlanResult {
   const cluster = withPlannedKernelPins(observed, config);
-  if (name === config.manualNode) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
+  if (name === findManualNode(config)) return { kind: 'planned', nodePlan: buildManualNodePlan(name, cluster, config) };
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
     return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, remedy: fixAndRecheck } };
@@ -149,7 +151,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
   const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
   const cephRestarts = planCephRestarts(reboots ? [] : predictOutdatedCephDaemons(name, cluster, set), cluster, config);
   const skippedCeph = cephRestarts.skipped.map(describeSkippedCephRestart);
-  if (isEmptyPackageSet(set) && !reboots && cephRestarts.steps.length === 0 && config.rollback?.node !== name && !hasCanaryTrial) {
+  if (isEmptyPackageSet(set) && !reboots && cephRestarts.steps.length === 0 && findNodeRollback(config)?.node !== name && !hasCanaryTrial) {
     if (rebootBlocker !== undefined)
       return {
         kind: 'left',
@@ -170,7 +172,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
       return {
         kind: 'left',
         reason: addUnusedFixes(
-          addKernelPin(getNoUpgradeSkipReason(set, getNodeSettingKey(config, name, 'upgrade'), config.runSchedule), name, facts),
+          addKernelPin(getNoUpgradeSkipReason(set, getNodeSettingKey(config, name, 'upgrade'), config.spec?.schedule), name, facts),
           name,
           facts,
         ),
@@ -205,7 +207,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: Conf
       drained,
       guests: leaving.filter(({ method }) => !keepsGuestsRunning || !isShutdownMethod(method)),
       ...buildNote(
-        name === cluster.ownNode && cluster.nodes.length > 1 && config.rollback === undefined
+        name === cluster.ownNode && cluster.nodes.length > 1 && getPurpose(config).kind !== 'node-rollback'
           ? 'last, because proxroll runs here'
           : undefined,
         rebootBlocker === undefined
@@ -241,7 +243,7 @@ function addUnusedFixes(reason: SkipReason, name: string, facts: HostFacts): Ski
   return isSkippedAsUpToDate(reason) ? unused : appendSkipReason(reason, unused);
 }
 
-function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: Config): GuestEvacuation {
+function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: RunConfig): GuestEvacuation {
   const { vmid, kind, memoryBytes } = guest;
   const method = chooseEvacuationMethod(guest, cluster, config);
   return {

@@ -1,5 +1,4 @@
 /** Decides whether a patched node reboots. */
-import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getEffectiveGuestPolicy, getGuestPolicySelector } from '../../../model/guests/evacuation-method.ts';
@@ -19,6 +18,8 @@ import { resolveScheduleScope } from '../../../engine/schedules/schedule-scope.t
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 import { toRemark, type Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /**
  * Checks that all facts are known that are needed to decide whether a patched node reboots and which guests must leave or return.
@@ -51,14 +52,14 @@ export interface RebootDecision {
 export function decideReboot(
   name: string,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   installed: PackageSet,
   fixReasons: readonly string[],
 ): RebootDecision {
   const facts = getHostFacts(cluster, name);
   const required = applyRebootAlways(name, listRebootReasonsAfterUpgrade(facts, installed), installed, config);
   const reasons = required.length > 0 ? required : fixReasons;
-  const pin = config.rollback === undefined ? findOutdatedKernelPin(facts) : undefined;
+  const pin = getPurpose(config).kind === 'node-rollback' ? undefined : findOutdatedKernelPin(facts);
   const blocker = reasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   return blocker === undefined
     ? { reasons, ...(pin === undefined ? {} : { left: toRemark(describeKernelPin(pin)) }) }
@@ -70,7 +71,7 @@ export function decideReboot(
 }
 
 /** Says how to perform a reboot that `reboot: never` has prevented. Any other blocker gives its own advice. */
-export function findRebootRemedy(name: string, cluster: ClusterState, config: Config): string | undefined {
+export function findRebootRemedy(name: string, cluster: ClusterState, config: RunConfig): string | undefined {
   if (!isNodeNeverRebooted(config, name)) return undefined;
   const limit = findNodeLimit(config, name);
   if (limit !== undefined) return limit.advice;
@@ -81,27 +82,27 @@ export function findRebootRemedy(name: string, cluster: ClusterState, config: Co
 }
 
 /** Returns another schedule that will do the reboot which these settings forbid. */
-export function findRebootingSchedule(name: string, cluster: ClusterState, config: Config): string | undefined {
+export function findRebootingSchedule(name: string, cluster: ClusterState, config: RunConfig): string | undefined {
   if (!isNodeNeverRebooted(config, name) || isRebootHeldBack(config, name)) return undefined;
   // The current schedule's setting hides the top-level one. If that is `never` too, the other schedule reports the reboot.
-  const inherited = config.runSchedule?.reboot === undefined ? config.reboot : undefined;
+  const inherited = config.spec?.schedule?.reboot === undefined ? config.reboot : undefined;
   return listSchedules(config).find(
     (schedule) => (schedule.settings?.reboot ?? inherited) !== 'never' && resolveScheduleScope(schedule, cluster).nodes.includes(name),
   )?.name;
 }
 
-export function describeSkippedReboot(headline: string, name: string, cluster: ClusterState, config: Config): Cause {
+export function describeSkippedReboot(headline: string, name: string, cluster: ClusterState, config: RunConfig): Cause {
   return { code: 'restart.due', headline, ...omitUndefined({ advice: findRebootRemedy(name, cluster, config) }) };
 }
 
 /** Returns why the node will need a reboot after `set` is installed, even if its guests prevent one. */
-export function listPlannedRebootReasons(name: string, facts: HostFacts, set: PackageSet, config: Config): readonly string[] {
+export function listPlannedRebootReasons(name: string, facts: HostFacts, set: PackageSet, config: RunConfig): readonly string[] {
   const required = listRequiredRebootReasons(name, facts, set, config);
   return required.length > 0 || !rebootsNodeForFixes(config, name) ? required : predictFixRebootReasons(facts, set);
 }
 
 /** Returns why the configuration does not let proxroll reboot this node. All other obstacles are reported by the checks. */
-export function findRebootBlocker(name: string, cluster: ClusterState, config: Config): string | undefined {
+export function findRebootBlocker(name: string, cluster: ClusterState, config: RunConfig): string | undefined {
   if (isNodeNeverRebooted(config, name)) return describeRebootNever(name, config);
   if (cluster.membership.kind === 'cluster') return undefined;
   const staying = listActiveGuests(cluster, name).filter(
@@ -112,7 +113,7 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: C
   return `${staying.map(formatGuestTitle).join(', ')} cannot move to another node and may not be shut down (to allow that, set ${formatList([...settings])})`;
 }
 
-export function describeRebootNever(name: string, config: Config): string {
+export function describeRebootNever(name: string, config: RunConfig): string {
   const limit = findNodeLimit(config, name);
   if (limit !== undefined) return describeObstacle(limit);
   return `${getNodeSettingKey(config, name, 'reboot')} is set to never`;

@@ -1,5 +1,4 @@
 /** Plans the steps that a rollback adds to a node's turn, and the step that lifts its pin in a later run. */
-import type { Config } from '../../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestKind } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -8,9 +7,12 @@ import { formatRollbackTarget } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { predictKernelReplacingPin } from './kernel-pin.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** These steps come before the drain, so that a node which the bad kernel crashes meanwhile comes back on the good one. */
-export function planRollbackSteps(node: string, { rollback }: Config): readonly Step[] {
+export function planRollbackSteps(node: string, config: RunConfig): readonly Step[] {
+  const rollback = findNodeRollback(config);
   if (rollback?.node !== node) return [];
   const { rejects: versions, from, to } = rollback;
   const reason = `${node} was rolled back to ${formatRollbackTarget(rollback)}`;
@@ -30,7 +32,7 @@ export function planRollbackSteps(node: string, { rollback }: Config): readonly 
 }
 
 /** This step follows the upgrade, because the node would boot the bad kernel if the upgrade failed without the pin. */
-export function planUnpinSteps(node: string, cluster: ClusterState, config: Config): readonly Step[] {
+export function planUnpinSteps(node: string, cluster: ClusterState, config: RunConfig): readonly Step[] {
   const replacement = predictKernelReplacingPin(getNodeOrThrow(cluster, node), cluster, config);
   if (replacement === undefined) return [];
   const { kernel, needsPin } = replacement;

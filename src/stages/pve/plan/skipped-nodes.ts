@@ -1,14 +1,14 @@
 /** Decides which nodes a run leaves alone. */
-import type { Config } from '../../../config/schema.ts';
 import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings.ts';
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
-export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
-  if (config.completedMachines?.includes(node.name) === true)
+export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: readonly string[]): SkipReason | undefined {
+  if (config.spec?.scope.completedMachines?.includes(node.name) === true)
     return { why: 'a retry covers only the work that is still due', remedy: `proxroll run --node ${node.name}`, isExpected: true };
   const limit = findNodeLimit(config, node.name);
   if (limit !== undefined && limit.skips !== 'reboot') return { why: describeObstacle(limit), remedy: limit.advice };

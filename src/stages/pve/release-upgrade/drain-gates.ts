@@ -1,5 +1,4 @@
 /** Runs the ordinary preflight checks for the drain and the reboot that each remaining node needs. */
-import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
@@ -8,6 +7,7 @@ import { runPreflightChecks, type CheckName, type PreflightScope } from '../chec
 import type { NodeReleaseFacts } from './inspect-node.ts';
 import { isBeforeUpgrade } from './phase.ts';
 import { withNodeSettings } from '../../../config/node-settings.ts';
+import { amendRunSpec, type RunConfig } from '../../../config/run-config.ts';
 
 /** The run that has drained a node and waits for `proxroll undrain`. */
 export interface WaitingDrainRun {
@@ -45,7 +45,7 @@ const replacedDrainChecks: readonly CheckName[] = ['versions', 'memory'];
 /** Maps each node that was checked to its findings. A finding about the whole cluster appears under every node. */
 export function runDrainGates(
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   nodes: readonly GatedNode[],
   drain: WaitingDrainRun | undefined,
 ): ReadonlyMap<string, readonly Finding[]> {
@@ -59,7 +59,7 @@ export function runDrainGates(
 function checkNode(
   { node, phase }: GatedNode,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
   drain: WaitingDrainRun | undefined,
 ): readonly Finding[] {
   // The checks skip an excluded node, but this one is going to be upgraded and rebooted.
@@ -76,7 +76,7 @@ function checkNode(
     runPreflightChecks(cluster, upgradeConfig, scope).filter((finding) => isOneOf(finding, names));
   const drainFindings =
     drain === undefined
-      ? runPreflightChecks(cluster, { ...upgradeConfig, manualNode: node }, atStart)
+      ? runPreflightChecks(cluster, amendRunSpec(upgradeConfig, { purpose: { kind: 'drain', node } }), atStart)
           .filter((finding) => isEnforcedByDrain(finding) && !isOneOf(finding, replacedDrainChecks))
           .map(downgradeIfTemporary)
       : [];

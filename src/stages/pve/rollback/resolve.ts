@@ -1,7 +1,7 @@
 /**
  * Finds out what `proxroll rollback` means for a node, from its present state and the journals of earlier runs. It changes nothing.
  *
- * The answer is stored in `run.began` and becomes `Config.rollback`. The rollback is then an ordinary run with one turn, which begins with
+ * The answer is stored in `run.began` and becomes the run's purpose. The rollback is then an ordinary run with one turn, which begins with
  * a `reject` step. For a kernel, `pin-kernel` follows and makes a reboot due. For a package, `upgrade` installs the older versions.
  */
 import { readPinDuringTrial } from '../clients/boot/trial-pin.ts';
@@ -11,7 +11,6 @@ import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { installedSourcesQuery } from '../../../clients/apt/installed-sources.ts';
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import type { Config } from '../../../config/schema.ts';
 import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
 import { listRuns, readRun } from '../../../engine/journal/stored-runs.ts';
 import { listChangesToHandOver } from '../../../engine/lifecycle/rollback-handover.ts';
@@ -39,6 +38,7 @@ import { choosePackageRollback, listSiblings } from './choose-packages.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
 import { listNodesWithout, withNodeSettings } from '../../../config/node-settings.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 /** Returns the rollback, or the blocking finding that says why there can be none. */
 export async function resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding> {
@@ -135,7 +135,7 @@ async function resolveKernel(
 }
 
 /** Unreadable records must not prevent a repair. The plan shows which kernel was chosen without them. */
-function listFailedKernels(cluster: ClusterState, config: Config): readonly string[] {
+function listFailedKernels(cluster: ClusterState, config: RunConfig): readonly string[] {
   const watched = listWatchedNodes(cluster, config);
   const suspects = listSuspectKernels({ records: listKernelRecords(cluster), nodes: cluster.nodes, watched, config });
   return suspects.flatMap(({ kernel, isUnknown }) => (isUnknown === true ? [] : [kernel]));

@@ -42,6 +42,7 @@ import { endStoppedTurn } from './stop-node-work.ts';
 import { respondToFailure } from './failed-turn.ts';
 import { readTurn } from '../../../engine/journal/turn-state.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { findManualNode } from '../../../model/run/run-spec.ts';
 
 /**
  * Refreshes the package lists and waits for the preflight checks.
@@ -121,7 +122,7 @@ async function takeTurn(node: string, context: RunContext, wasPaused: boolean): 
   if (turn.phase === 'stopped') return endStoppedTurn(node, turn.limit, context);
   const before = context.getClusterState();
   try {
-    await (node === context.runtime.config.manualNode ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
+    await (node === findManualNode(context.runtime.config) ? maintainNodeManually : patchSingleNode)(node, context, wasPaused);
   } catch (error) {
     await callOffHaMaintenanceBeforeDrain(error, node, context);
     if (!(error instanceof PauseError)) throw error;

@@ -21,6 +21,7 @@ import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isNodeLeftAlone } from '../../../model/run/node-limit.ts';
 import { createBlockedPause } from '../steps/blocked-pause.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 /** The usual time from the shutdown of a node's guests until its scheduler runs again. */
 const rebootMs = 5 * 60_000;
@@ -34,7 +35,7 @@ export async function waitForJobOnNode(node: string, context: RunContext): Promi
   const [cluster, { config, ports }] = [context.getClusterState(), context.runtime];
   if (isNodeLeftAlone(config, node)) return;
   const hasTask = valueOrDefault(cluster.tasks, []).some((task) => task.node === node && task.type === 'vzdump');
-  if (cluster.mayHaveBackupJobs !== true || config.rollback !== undefined || (!hasTask && !hasMetRunningJob(context))) return;
+  if (cluster.mayHaveBackupJobs !== true || getPurpose(config).kind === 'node-rollback' || (!hasTask && !hasMetRunningJob(context))) return;
   const estimateMs = await readNodeTurnEstimateMs(node, context);
   const turn = { machine: node, scope: { ...getRebootScope(node, cluster), storages: [] }, estimateMs };
   const timeoutMs = Math.max(0, Math.min(getMaxRunningBackupWaitMs(config), getSpareMs(estimateMs, context)));
@@ -94,7 +95,8 @@ export async function yieldRebootToBackupJobs(node: string, context: RunContext)
 
 /** A rollback is urgent, and guests that are already shut down must not stay down for a whole job. */
 async function waitIfAllowed(turn: PendingTurn, context: RunContext): Promise<boolean> {
-  if (context.runtime.config.rollback !== undefined || areGuestsDownForNode(turn.machine, context) || hasLostWindow(context)) return false;
+  if (getPurpose(context.runtime.config).kind === 'node-rollback' || areGuestsDownForNode(turn.machine, context) || hasLostWindow(context))
+    return false;
   const limitMs = await readBackupWaitLimitMs(turn, context);
   if (limitMs > 0) await waitForBackupJobs(turn, limitMs, context);
   return limitMs > 0;

@@ -6,6 +6,7 @@ import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';
 import { guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/node-selectors.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 const timeoutMs = 10 * 60_000;
 
@@ -22,7 +23,7 @@ function hasJustBooted({ online, host }: NodeFacts): boolean {
  */
 export async function waitForGuestAutostart(context: RunContext): Promise<void> {
   // A node that is being rolled back may crash again at any moment.
-  if (context.runtime.config.rollback !== undefined) return;
+  if (getPurpose(context.runtime.config).kind === 'node-rollback') return;
   let isFirst = true;
   const poll = async (): Promise<PollResult<undefined>> => {
     try {

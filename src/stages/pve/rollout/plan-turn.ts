@@ -42,6 +42,7 @@ import { formatCause, toNoteFields, toRemark, type Cause } from '../../../model/
 import { isNodeExcluded } from '../../../config/node-settings.ts';
 import { readTurn } from '../../../engine/journal/turn-state.ts';
 import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
+import { findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
 
 /** Returns `undefined` if it has ended the turn, because there is nothing to do. */
 export async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | undefined> {
@@ -62,7 +63,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
       ? buildNodePlan(node, cluster, config, isCanaryStillDue(node, cluster, context))
       : { kind: 'left' as const, reason: skipReason };
   if (planned.kind === 'left') {
-    if (config.rollback !== undefined)
+    if (getPurpose(config).kind === 'node-rollback')
       throw new PauseError('rollback.failed', {
         headline: `${node} cannot be rolled back`,
         evidence: planned.reason.why,
@@ -95,7 +96,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
   await admitNodePlan(nodePlan, cluster, context);
   const osds = listNodeOsds(cluster, node);
   // A kernel rollback asks Ceph after its pin.
-  if (nodePlan.rebootReasons.length > 0 && osds.length > 0 && config.rollback?.kind !== 'kernel')
+  if (nodePlan.rebootReasons.length > 0 && osds.length > 0 && findNodeRollback(config)?.kind !== 'kernel')
     await assertOsdsSafeToStop(node, osds, context);
   const scope = nodePlan.drained ? getDrainScope(nodePlan.steps) : 'none';
   const first = planStepsUpToAndIncludingUpgrade(node, cluster, config, nodePlan.set, scope, nodePlan.rebootReasons);
@@ -106,7 +107,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
   const afterReboot = firstBaseline ?? buildTurnBaseline(nodePlan, cluster, config);
   // Only a reboot can bring back what the running kernel may have broken. Until then, the kernel's record keeps that demand.
   const before =
-    nodePlan.rebootReasons.length > 0 || config.rollback !== undefined
+    nodePlan.rebootReasons.length > 0 || getPurpose(config).kind === 'node-rollback'
       ? afterReboot
       : (firstBaseline ?? buildNodeHealthBaseline(node, cluster));
   await probeCanaries(nodePlan, cluster, context);

@@ -10,10 +10,11 @@ import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors
 import { findActiveHold } from '../../../model/cluster/hold.ts';
 import { allowsDeletingDownloads, listSurplusNodeArchives } from '../../../model/packages/archive-retention.ts';
 import { combineQueryResults } from '../../../model/query-result.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 export async function pruneNodeDownloads(node: string, context: RunContext): Promise<void> {
   const { config, ports } = context.runtime;
-  if (!allowsDeletingDownloads(config.clean_up) || config.rollback !== undefined) return;
+  if (!allowsDeletingDownloads(config.clean_up) || getPurpose(config).kind === 'node-rollback') return;
   if (!context.getClusterState().nodes.some(({ name }) => name === node)) return;
   const hostShell = getHostShell(context, node);
   const results = await runQueries(hostShell, {

@@ -15,6 +15,7 @@ import {
   waitForNodeChecksToPass,
 } from '../steps/wait-for-checks.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
 
 /** Returns whether the step ends the preparation of a rollback, and nothing after it has begun. */
 export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, context: RunContext): boolean {
@@ -33,7 +34,8 @@ export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, cont
  * @throws PauseError
  */
 export async function waitUntilRepairMayContinue(node: string, context: RunContext): Promise<void> {
-  const { rollback, deadlines } = context.runtime.config;
+  const { deadlines } = context.runtime.config;
+  const rollback = findNodeRollback(context.runtime.config);
   if (rollback?.kind !== 'kernel') return;
   const reboots = rollback.runsPreviousKernel !== true;
   if (!reboots && rollback.inherited === undefined) return;

@@ -2,7 +2,6 @@
 import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
-import type { Config } from '../../../config/schema.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { recordGuestHealthBaselines, recordMigratedGuestBaselines, recordNodeBaseline } from '../../../engine/safety/recovery-gate.ts';
 import { retryTransientErrors } from '../../../engine/steps/retry.ts';
@@ -26,6 +25,8 @@ import type { NodePlan } from '../../../model/plan/plan.ts';
 import { findNewKernel } from '../plan/reboot-reasons.ts';
 import { countLeadNodeFaults } from '../../../gates/open-damage.ts';
 import { locateShareServers } from '../discovery/share-servers.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../config/run-config.ts';
 
 const timeoutMs = 2 * 60_000;
 
@@ -33,9 +34,9 @@ const timeoutMs = 2 * 60_000;
 export function buildTurnBaseline(
   { node, set }: Pick<NodePlan, 'node' | 'set'>,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): NodeHealthBaseline {
-  const { rollback } = config;
+  const rollback = findNodeRollback(config);
   if (rollback?.baseline !== undefined) return addRecentKernelErrors(cluster, node, rollback.baseline, config);
   const now = buildNodeHealthBaseline(node, cluster);
   const last = judgeByLastGoodState(node, set, cluster, config);
@@ -43,7 +44,12 @@ export function buildTurnBaseline(
 }
 
 /** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
-export function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeHealthBaseline, config: Config): NodeHealthBaseline {
+export function addRecentKernelErrors(
+  cluster: ClusterState,
+  node: string,
+  before: NodeHealthBaseline,
+  config: RunConfig,
+): NodeHealthBaseline {
   const { kernelErrors } = buildNodeHealthBaseline(node, cluster);
   if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
   const baseline = { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
@@ -55,9 +61,9 @@ function judgeByLastGoodState(
   name: string,
   set: PackageSet,
   cluster: ClusterState,
-  config: Config,
+  config: RunConfig,
 ): { readonly baseline: NodeHealthBaseline; readonly verdict: NodeHealthVerdict } | undefined {
-  const { rollback } = config;
+  const rollback = findNodeRollback(config);
   const node = getNodeOrThrow(cluster, name);
   const records = listKernelRecords(cluster).filter((record) => record.node === name);
   const { kernel: running } = buildNodeHealthBaseline(name, cluster);
@@ -75,7 +81,8 @@ function judgeByLastGoodState(
 }
 
 /** A fault that the next kernel repeats counts against that one too. If the old kernel logs it after a rollback, it was no regression. */
-function omitOpenFaults(baseline: NodeHealthBaseline, verdict: NodeHealthVerdict | undefined, { rollback }: Config): NodeHealthBaseline {
+function omitOpenFaults(baseline: NodeHealthBaseline, verdict: NodeHealthVerdict | undefined, config: RunConfig): NodeHealthBaseline {
+  const rollback = findNodeRollback(config);
   const faults = verdict?.problems.flatMap(({ kernelErrors = [] }) => kernelErrors) ?? [];
   return rollback === undefined ? withoutKernelErrors(baseline, faults) : baseline;
 }

@@ -11,6 +11,7 @@ import { osdOkToStopQuery } from '../clients/ceph/ok-to-stop.ts';
 import { osdMapQuery, osdTreeQuery, setCephNoout, type CephOsdMap } from '../clients/ceph/osd-map.ts';
 import { waitUntil, type PendingPoll, type PollResult } from '../../../engine/steps/wait.ts';
 import { findUnhealthyNode } from './wait-for-checks.ts';
+import { getPurpose } from '../../../model/run/run-spec.ts';
 
 type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
 
@@ -138,7 +139,7 @@ export async function assertOsdsSafeToStop(
   });
   const poll = async (): Promise<PollResult<void>> => {
     try {
-      const stopping = context.runtime.config.rollback === undefined ? osds : await filterRunningOsds(osds, context);
+      const stopping = getPurpose(context.runtime.config).kind === 'node-rollback' ? await filterRunningOsds(osds, context) : osds;
       if (stopping.length === 0 && osds.length > 0) return { value: undefined };
       const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(stopping));
       return safety.safe ? { value: undefined } : waitFor(buildUnsafeOsdsPause(code, node, safety.why));

@@ -9,6 +9,7 @@ import type { Step } from '../../../model/plan/step.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';
 import { healingPollIntervalMs, healingTimeoutMs, warnAboutSlowHealing } from './slow-healing.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
 
 export interface CephRecoveryStatus {
   readonly problems: readonly string[];
@@ -28,7 +29,7 @@ export async function readCephOnceSettled(awaitsPlacementGroups: boolean, contex
   if (!status.known) return { problems: [status.why], isRecovering: false };
   const unsettled = awaitsPlacementGroups ? describeUnsettledPlacementGroups(status.value) : undefined;
   const hasDownOsds = status.value.osdsUp < status.value.osds;
-  const { rollback } = context.runtime.config;
+  const rollback = findNodeRollback(context.runtime.config);
   const isRecovering = unsettled !== undefined && findUncleanPlacementGroups(status.value)?.passes === true;
   const pending = unsettled === undefined ? undefined : { problems: [unsettled], isRecovering, hasDownOsds };
   if (pending !== undefined && (rollback === undefined || isRecovering || !hasDownOsds)) return pending;

@@ -58,6 +58,7 @@ import { evaluate } from '../migration/observe.ts';
 import { decideAndPerform } from '../migration/round.ts';
 import { beginRound, createSession } from '../migration/session.ts';
 import { noteBootAfterReboot } from './kernel-records.ts';
+import { findNodeRollback } from '../../../model/run/run-spec.ts';
 
 /**
  * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
@@ -347,7 +348,7 @@ async function assertSafeToReboot(node: string, context: RunContext): Promise<Cl
   const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, runsCeph ? 0 : freshClusterStateMaxAgeMs);
   const { uptimeS, services } = getHostFacts(cluster, node);
   // Outside the cluster, pve-guests waits for quorum and starts nothing.
-  const mayStartGuests = !isRepairedOutsideCluster(cluster, node, context.runtime.config.rollback);
+  const mayStartGuests = !isRepairedOutsideCluster(cluster, node, findNodeRollback(context.runtime.config));
   if (mayStartGuests && uptimeS.known && services.known && isAutostartingGuests(uptimeS.value, services.value)) {
     await waitUntilGuestsAutostarted(node, context);
     await context.refreshClusterState();

@@ -8,6 +8,7 @@ import { createPreflightContext, type FindingWithoutCheckName } from '../../../.
 import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
 import { deferRebootBlockers, runCheckForRollback } from '../../../../src/stages/pve/checks/rollback-checks.ts';
 import { cluster, clusterState, config, ha, node, quorum, standaloneNodeState } from '../../../builders/cluster.ts';
+import { forRollback } from '../../../builders/run-spec.ts';
 
 const context = createPreflightContext(clusterState(), config(), { when: 'start' });
 const ofKernel: Rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [] };
@@ -62,7 +63,7 @@ const outside = clusterState({ nodes: offlinePve2, guests: [] });
 /** Returns what is left of a check's blockers about pve2 and pve3 when the kernel of pve2 is rolled back. */
 function listHeadlines(name: string, state: ClusterState, rollback = ofKernel): readonly string[] {
   const findings = [blocker, { ...blocker, subject: 'pve3', headline: 'pve3 is broken' }];
-  const damaged = createPreflightContext(state, { ...config(), rollback }, { when: 'start' });
+  const damaged = createPreflightContext(state, { ...config(), ...forRollback(rollback) }, { when: 'start' });
   return runCheckForRollback(name, () => findings, damaged, rollback).map(({ headline }) => headline);
 }
 
@@ -113,7 +114,7 @@ test('only a pool that is damaged for good gets the advice to replace no disk', 
 });
 
 function defer(state: ClusterState, rollback: Rollback | undefined, findings: readonly Finding[]): readonly Finding[] {
-  return deferRebootBlockers(findings, state, rollback === undefined ? config() : { ...config(), rollback });
+  return deferRebootBlockers(findings, state, rollback === undefined ? config() : { ...config(), ...forRollback(rollback) });
 }
 
 test('defers the blockers that protect only the drain and the reboot', () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Config } from '../../../../src/config/schema.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
@@ -14,6 +13,8 @@ import {
 } from '../../../../src/stages/pve/guest-decisions/drain-retry.ts';
 import { clusterState, config, guest, ha, service, takenAtMs } from '../../../builders/cluster.ts';
 import { buildNodeStep, buildTestNodePlan, buildTestPlan } from '../../../builders/plans.ts';
+import { withScope } from '../../../builders/run-spec.ts';
+import type { RunConfig } from '../../../../src/config/run-config.ts';
 
 const settings = config({ guests: { policy: { all: 'migrate-or-shutdown', 105: 'leave', 106: 'shutdown', 107: 'shutdown' } } });
 const underHa = { ha: { requested: 'started', crmState: 'started' } };
@@ -84,7 +85,7 @@ test('a guest cannot go first if it serves storage, or must stop after another',
 
 function listDelayed(
   drain: Partial<FailedDrain>,
-  more: Partial<Config> = {},
+  more: Partial<RunConfig> = {},
   cluster = buildCluster(vm, haContainer),
   drained = 'pve1',
 ): readonly NodeLimit[] {
@@ -102,7 +103,7 @@ const starts: readonly (readonly [string, Parameters<typeof listDelayed>, boolea
   ['after the clock was set back a little', [{ atMs: takenAtMs + delayMs }], true],
   ['after the clock was set back far', [{ atMs: takenAtMs + delayMs + 1 }], false],
   ['at the regular start after a retry', [{ wasRetry: true }], false],
-  ['in another retry', [{ wasRetry: true }, { completedMachines: [] }], true],
+  ['in another retry', [{ wasRetry: true }, withScope({ completedMachines: [] })], true],
   ['once the stuck guest has left', [{}, {}, buildCluster(haContainer)], false],
   ['if it interrupts no other guest', [{}, {}, buildCluster(vm)], false],
   ['if none is planned', [{}, {}, undefined, 'pve2'], false],

@@ -35,6 +35,7 @@ import {
   type World,
 } from './rounds.ts';
 import type { PastEvent } from './situations.ts';
+import { forRollback } from '../../../builders/run-spec.ts';
 
 const skipped = (why: string, ...vmids: readonly number[]): Required<World>['attempts'] =>
   Object.fromEntries(vmids.map((vmid) => [vmid, { outcome: { kind: 'skipped', why } }]));
@@ -58,7 +59,7 @@ const oneFailure = [
 
 test('does not pause a rollback of the lead node', () => {
   const situation = situate({ ...noStart, journal: rebootedLast, config: { lead_node: 'pve1' } });
-  const config = { ...situation.config, rollback: { node: 'pve1', kind: 'kernel' } as Rollback };
+  const config = { ...situation.config, ...forRollback({ node: 'pve1', kind: 'kernel' } as Rollback) };
   assert.equal(findStartFailureOnPatchedNode(returnStep, { ...situation, config }), undefined);
 });
 

@@ -9,6 +9,7 @@ import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.
 import { planReleaseSequence, type UnfinishedDrain } from '../../../../src/stages/pve/placement/release-sequence.ts';
 import { clusterState, config, guest, ha, node, service, standaloneNodeState } from '../../../builders/cluster.ts';
 import { assertProperty } from '../../../support/property.ts';
+import { forDrain } from '../../../builders/run-spec.ts';
 
 const oldKernel = knownValue({ running: '6.8.12-13-pve', expected: '6.14.11-4-pve', pinned: false, installed: [] });
 const on8 = (name: string, availableGib = 48) =>
@@ -175,7 +176,7 @@ test('finds a problem with a node exactly if the checks of its drain would, once
       const refused = order.filter((manualNode, index) =>
         runPreflightChecks(
           buildState(order.slice(0, index)),
-          { ...config(noReserve), manualNode },
+          { ...config(noReserve), ...forDrain(manualNode) },
           { when: 'start', only: [manualNode] },
         ).some(isBlockingFinding),
       );

@@ -9,6 +9,7 @@ import { getDrainScope } from '../../../../src/model/plan/drain-scope.ts';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
 import { clusterState, config, guest, ha, packageSet, service, standaloneNodeState } from '../../../builders/cluster.ts';
 import { buildThreeNodes } from '../checks/check-table.ts';
+import { forRollback } from '../../../builders/run-spec.ts';
 
 const hint = ' ("drain: when-rebooting" leaves the guests in place)';
 const perl = 'libpve-guest-common-perl';
@@ -168,8 +169,8 @@ test('a rollback does not drain a node that is outside the cluster', () => {
   const rollback = { kind: 'kernel', node: 'pve2', from: '2-pve', to: '1-pve', rejects: [] } as const;
   const upgrade = { node: 'pve2', set: packageSet(), reboots: true };
   const outside = clusterState({ nodes: buildThreeNodes('pve2', {}, { online: false }) });
-  assert.equal(chooseDrainScope(upgrade, outside, { ...config(), rollback }), 'none');
-  assert.equal(chooseDrainScope(upgrade, clusterState(), { ...config(), rollback }), 'all');
+  assert.equal(chooseDrainScope(upgrade, outside, { ...config(), ...forRollback(rollback) }), 'none');
+  assert.equal(chooseDrainScope(upgrade, clusterState(), { ...config(), ...forRollback(rollback) }), 'all');
 });
 
 test('gives a reason for a drain that no package explains', () => {

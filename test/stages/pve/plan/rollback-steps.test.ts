@@ -4,15 +4,16 @@ import { knownValue } from '../../../../src/model/query-result.ts';
 import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import { describeGuestsNeedingRestart, planRollbackSteps, planUnpinSteps } from '../../../../src/stages/pve/plan/rollback-steps.ts';
 import { clusterState, config, guest, node, packageSet } from '../../../builders/cluster.ts';
+import { forRollback } from '../../../builders/run-spec.ts';
 
 const [good, bad] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const rejects = [{ package: 'proxmox-kernel-6.17', version: '6.17.4-2' }];
 const ofKernel: Rollback = { kind: 'kernel', node: 'pve2', from: bad, to: good, rejects };
-const listIds = (rollback: Rollback) => planRollbackSteps('pve2', { ...config(), rollback }).map(({ id }) => id);
+const listIds = (rollback: Rollback) => planRollbackSteps('pve2', { ...config(), ...forRollback(rollback) }).map(({ id }) => id);
 
 test('rejects the bad kernel before it pins the previous one', () => {
   const reason = 'pve2 was rolled back to kernel 6.14.11-4-pve';
-  assert.deepEqual(planRollbackSteps('pve2', { ...config(), rollback: ofKernel }), [
+  assert.deepEqual(planRollbackSteps('pve2', { ...config(), ...forRollback(ofKernel) }), [
     { id: 'pve/pve2/reject', kind: 'reject', node: 'pve2', why: 'proxmox-kernel-6.17 6.17.4-2', versions: rejects, reason },
     {
       id: 'pve/pve2/pin-kernel',

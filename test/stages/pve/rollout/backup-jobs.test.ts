@@ -6,13 +6,15 @@ import { waitForJobOnNode, yieldRebootToBackupJobs, yieldTurnToBackupJobs } from
 import { buildTestNodePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { BackupSite, backupTask, type BackupSiteOptions } from '../../../engine/safety/backup-site.ts';
 import { buildChangeEvent, buildTurnEnd, obstacle, stoppedVm } from './turn-events.ts';
+import { forRollback } from '../../../builders/run-spec.ts';
+import type { Rollback } from '../../../../src/model/run/rollback.ts';
 
 const otherTasks = [
   { ...backupTask, node: 'pve2' },
   { ...backupTask, type: 'aptupdate' },
 ];
 const busy = { cluster: { tasks: knownValue([...otherTasks, backupTask]) } };
-const rollback = { settings: { rollback: { node: 'pve1' } } };
+const rollback = { settings: forRollback({ node: 'pve1' } as Rollback) };
 const window = { config: { windows: ['sun 04:00-04:50'] } };
 
 const waits: readonly (readonly [string, BackupSiteOptions, number])[] = [

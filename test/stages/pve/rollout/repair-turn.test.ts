@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RunContext } from '../../../../src/engine/run-context.ts';
-import { createRollbackRuntime } from '../../../../src/engine/runtime.ts';
 import type { NodeFacts } from '../../../../src/model/cluster/node.ts';
 import { buildNodeStepId, type NodeStepKind, type Step } from '../../../../src/model/plan/step.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
@@ -12,6 +11,8 @@ import { addRepairProgress, isLastBeforeRepair, waitUntilRepairMayContinue } fro
 import { clusterState, node } from '../../../builders/cluster.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import { bad, buildBadKernelWorld, good } from '../rollback/bad-kernel.ts';
+import { applyRunSpec } from '../../../../src/engine/lifecycle/set-up-run.ts';
+import { specifyIntervention } from '../../../../src/model/run/run-spec.ts';
 
 const kernel: Rollback = { kind: 'kernel', node: 'pve2', from: bad, to: good, rejects: [] };
 const fallenBack: Rollback = { ...kernel, runsPreviousKernel: true };
@@ -27,7 +28,7 @@ async function createPrepared(rollback: Rollback | undefined, world = buildBadKe
   await harness.finishStep(reject);
   const context: RunContext = {
     ...harness.context,
-    runtime: rollback ? createRollbackRuntime(harness.runtime, rollback) : harness.runtime,
+    runtime: rollback ? applyRunSpec(harness.runtime, specifyIntervention({ kind: 'node-rollback', rollback })) : harness.runtime,
   };
   return { harness, context };
 }

@@ -14,7 +14,7 @@ export async function readAptPins(step: MachineStep, context: RunContext): Promi
   const shell = getHostShell(context, step.node);
   const planned = findMachinePlan(step.node, context.state())?.set ?? emptyPackageSet;
   // The plan has no set for a machine that had no updates. With `upgrade: command`, an approval covers the command and no versions.
-  const lacksPin = step.isCommandOnly !== true && context.runtime.config.approvedVersions !== undefined && !hasApprovalPin(planned);
+  const lacksPin = step.isCommandOnly !== true && context.runtime.config.spec?.approval?.versions !== undefined && !hasApprovalPin(planned);
   const pins = unwrapQueryResultOrThrow(await readWithheldVersions(lacksPin ? pinToOwnChanges(planned) : planned, shell));
   if (pins.length === 0) return [];
   return listUpdateCommandPins({

@@ -13,6 +13,7 @@ import { listNooutTargets } from '../../../../model/run/temporary-change.ts';
 import { findPresentCeph, listActiveGuests } from '../../discovery/node-selectors.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import type { PreflightCheck, PreflightContext } from '../check-context.ts';
+import { findManualNode, getPurpose } from '../../../../model/run/run-spec.ts';
 
 export const checkCeph: PreflightCheck = (context) => {
   const { cluster, config, scope, checkedNodes, ownedByRun } = context;
@@ -38,7 +39,7 @@ function describePlannedWork(node: NodeFacts, ceph: PresentCephFacts, context: P
   const { reboots, restarted } = predictInterruptions(node, context);
   const stopped = reboots ? listDaemonTypes(name, ceph) : restarted;
   // The rollback of an empty node may be what ends a stall of Ceph, so it does not wait for that to clear.
-  const isEmptyRepair = context.config.rollback !== undefined && listActiveGuests(context.cluster, name).length === 0;
+  const isEmptyRepair = getPurpose(context.config).kind === 'node-rollback' && listActiveGuests(context.cluster, name).length === 0;
   const work: readonly (readonly [CephWork, boolean])[] = [
     ['move-guests', (reboots || context.willEvacuate(name)) && !isEmptyRepair],
     ['stop-daemons', stopped.length > 0],
@@ -64,7 +65,8 @@ function predictInterruptions(
   { cluster, config, scope }: PreflightContext,
 ): { readonly reboots: boolean; readonly restarted: readonly CephDaemonType[] } {
   const isAboutToReboot = scope.when === 'before-node' && scope.reboots === true;
-  if (isAboutToReboot || name === config.manualNode || !host.answered || !host.facts.pending.known) return { reboots: true, restarted: [] };
+  if (isAboutToReboot || name === findManualNode(config) || !host.answered || !host.facts.pending.known)
+    return { reboots: true, restarted: [] };
   const planned = buildNodePlan(name, cluster, config);
   if (planned.kind === 'left') return { reboots: false, restarted: [] };
   // Ceph daemons are restarted only after all nodes have been patched, and Ceph is checked again at that point. The restarts therefore

@@ -19,6 +19,8 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import { mayDisplaceGuests, mayPatchServers, mayPatchGuest, patchesNodes } from '../run-scope.ts';
 import { checkUnknownHaOptions } from './ha-options.ts';
 import { isToleratedOfflineNode } from './offline-nodes.ts';
+import { findInterventionNode } from '../../../../model/run/purpose.ts';
+import { findNodeRollback, getPurpose } from '../../../../model/run/run-spec.ts';
 
 /** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
@@ -158,7 +160,7 @@ function isServiceInRun({ sid, state }: HaServiceFacts, context: PreflightContex
 
 /** An error from before the run blocks only the guest's node, which HA cannot empty. The plan skips the guest itself. */
 function isErrorBlocking({ sid, node }: HaServiceFacts, { cluster, config, scope, checkedNodes }: PreflightContext): boolean {
-  if (config.manualNode !== undefined || config.rollback !== undefined || checkedNodes.some(({ name }) => name === node)) return true;
+  if (findInterventionNode(getPurpose(config)) !== undefined || checkedNodes.some(({ name }) => name === node)) return true;
   return scope.when !== 'start' && cluster.earlierHaErrors?.includes(sid) !== true;
 }
 
@@ -172,7 +174,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   ];
   if (state === 'error') {
     const timing =
-      context.config.rollback?.node === node ? '; if the update is the cause, start it only after the rollback has finished' : '';
+      findNodeRollback(context.config)?.node === node ? '; if the update is the cause, start it only after the rollback has finished' : '';
     const guests = valueOrDefault(context.cluster.guests, []).filter((guest) => getHaServiceId(guest) === sid);
     return {
       severity: isErrorBlocking(service, context) ? 'blocker' : 'warning',

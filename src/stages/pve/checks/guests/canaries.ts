@@ -1,5 +1,4 @@
 /** Checks that a canary guest can try each update of QEMU and LXC, and that none has failed on it. */
-import type { Config } from '../../../../config/schema.ts';
 import { isGuestEnrolled } from '../../../../gates/health-baseline.ts';
 import {
   formatPackageRollbackAdvice,
@@ -35,6 +34,8 @@ import {
   type PreflightCheck,
   type PreflightContext,
 } from '../check-context.ts';
+import { amendRunSpec, type RunConfig } from '../../../../config/run-config.ts';
+import { getPurpose } from '../../../../model/run/run-spec.ts';
 
 export const checkCanaries: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
@@ -52,7 +53,8 @@ export const checkCanaries: PreflightCheck = (context) => {
 };
 
 /** Returns whether `proxroll run --node` would be refused for its canaries. Those of other nodes get no turn in such a run. */
-export function doCanariesBlockRunOf(node: string, cluster: ClusterState, { manualNode: _drained, ...config }: Config): boolean {
+export function doCanariesBlockRunOf(node: string, cluster: ClusterState, current: RunConfig): boolean {
+  const config = getPurpose(current).kind === 'drain' ? amendRunSpec(current, { purpose: { kind: 'patch' } }) : current;
   const findings = checkCanaries(createPreflightContext(cluster, config, { when: 'start', only: [node] }));
   return [findings].flat().some(({ severity }) => severity === 'blocker');
 }

@@ -4,6 +4,8 @@ import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import type { SuggestedFix } from '../../../../model/run/finding.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { willEvacuateGuest, type PreflightContext } from '../check-context.ts';
+import { getPurpose } from '../../../../model/run/run-spec.ts';
+import { isIntervention } from '../../../../model/run/purpose.ts';
 
 /** Returns true if the administrator has chosen to reboot the node personally, so that guests which cannot leave it are no news. */
 export function keepsGuestsInPlace(node: string, { config, willEvacuate }: PreflightContext): boolean {
@@ -25,6 +27,6 @@ export function suggestHoldingBackReboots(guests: readonly GuestFacts[], context
 
 /** Returns false if the reboot is the purpose of the run, or is about to happen. */
 export function mayHoldBackReboots({ config, scope }: PreflightContext): boolean {
-  const isForThisNode = config.manualNode !== undefined || config.rollback !== undefined || isRebootOnlyConfig(config);
+  const isForThisNode = isIntervention(getPurpose(config)) || isRebootOnlyConfig(config);
   return !isForThisNode && !(scope.when === 'before-node' && scope.reboots === true);
 }

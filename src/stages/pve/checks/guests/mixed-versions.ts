@@ -19,6 +19,7 @@ import { formatTruncatedList } from '../../../../model/text/truncated-list.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';
 import { willEvacuateGuest, type PreflightCheckFindings, type PreflightContext } from '../check-context.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
+import { findManualNode } from '../../../../model/run/run-spec.ts';
 
 /** @param guests The guests that would migrate off the node. */
 export function checkReturnFromNewerVersion(
@@ -43,7 +44,7 @@ export function checkReturnFromNewerVersion(
   if (staying.length === 0) return [];
   const affected = staying.map(({ guest }) => guest);
   const fixes = [
-    ...(config.manualNode === node
+    ...(findManualNode(config) === node
       ? [{ how: `upgrade ${node} to pve-manager ${firstVersionWithUids} or later before you undrain it` }]
       : []),
     ...suggestGuestPolicyFixes(['shutdown'], affected, context),

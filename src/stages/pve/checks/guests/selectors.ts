@@ -13,11 +13,13 @@ import { formatGuestSelector } from '../../../../model/guests/selector.ts';
 import type { FindingWithoutCheckName } from '../check-context.ts';
 import { mayDisplaceGuests, mayPatchGuest, type RunScopeContext } from '../run-scope.ts';
 import { namesDeletedGuest } from '../../../../model/records/named-guests.ts';
+import { getPurpose } from '../../../../model/run/run-spec.ts';
+import { isIntervention } from '../../../../model/run/purpose.ts';
 
 export function checkGuestSelectors(context: RunScopeContext): readonly FindingWithoutCheckName[] {
   const { cluster, config, scope } = context;
   if (!cluster.guests.known) return [];
-  const patchesGuests = config.manualNode === undefined && config.rollback === undefined;
+  const patchesGuests = !isIntervention(getPurpose(config));
   const isRelevant = (selector: UnmatchedSelector): boolean => {
     const { path, isGroup, isSelecting } = selector;
     // A type cannot be mistyped, so its entry just waits for the first such guest.

@@ -38,7 +38,7 @@ export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scop
         subject: node,
         headline: `${node} ${describeKernelSeriesChange(set)}`,
         evidence: [...describeRisks(node, facts, cluster), ...timer].join('; '),
-        advice: `read the known issues of the new series and keep console access ready${decision === 'wait' ? `; to change now: proxroll run${formatScheduleOption(config.runSchedule?.name)}` : ''}`,
+        advice: `read the known issues of the new series and keep console access ready${decision === 'wait' ? `; to change now: proxroll run${formatScheduleOption(config.spec?.schedule?.name)}` : ''}`,
       },
     ];
   });
@@ -68,7 +68,7 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
   // A name that does not exist is reported by the check of the configuration's names.
   if (trial === undefined || lead === undefined || hosts.length === 0 || scope.when !== 'start') return [];
   const subject = lead.name;
-  const skipAdvice = withholdingTexts['lead-node'].describeRemedy(config.runSchedule?.name);
+  const skipAdvice = withholdingTexts['lead-node'].describeRemedy(config.spec?.schedule?.name);
   if (trial.state === 'unknown')
     return {
       severity: 'warning',

@@ -8,11 +8,12 @@ import { formatTruncatedList } from '../../../../model/text/truncated-list.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';
 import type { FindingWithoutCheckName, PreflightCheck, PreflightContext } from '../check-context.ts';
 import { checkFailedKernels } from './failed-kernels.ts';
+import { getPurpose } from '../../../../model/run/run-spec.ts';
 
 export const checkWatchedNodes: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
   // A rollback already does what the warning would advise.
-  if (scope.when !== 'start' || config.rollback !== undefined) return [];
+  if (scope.when !== 'start' || getPurpose(config).kind === 'node-rollback') return [];
   const watched = listWatchedNodes(cluster, config, scope.run);
   return watched.flatMap(({ record, verdict: found }): readonly FindingWithoutCheckName[] => {
     const { node, kernel } = record;

@@ -15,6 +15,7 @@ import {
   clusterState,
 } from '../../../../builders/cluster.ts';
 import { ourLock, clusterWithNodeFacts, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
+import { forDrain } from '../../../../builders/run-spec.ts';
 
 const disks = (...rows: readonly (readonly [mountPoint: string, totalBytes: number, freeBytes: number])[]): CheckInput =>
   clusterWithNodeFacts({
@@ -451,7 +452,7 @@ testCheck('versions', [
   ],
   [
     'different releases do not stop a drain',
-    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: { ...config(), manualNode: 'pve1' } },
+    { cluster: versions('8.4.1', '9.0.3', '9.0.3'), config: { ...config(), ...forDrain('pve1') } },
     ['info', /different releases/],
   ],
   [

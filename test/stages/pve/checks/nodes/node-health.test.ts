@@ -4,6 +4,7 @@ import { knownValue } from '../../../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../../../builders/cluster.ts';
 import { beforeNodeScope, type CheckInput } from '../check-table.ts';
 import { testFindings } from '../finding-table.ts';
+import { forRollback } from '../../../../builders/run-spec.ts';
 
 const [old, current] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const kernel = (running: string, expected = running) => knownValue({ running, expected, pinned: false, installed: [running, expected] });
@@ -28,7 +29,7 @@ const failedOnPve2: KernelRecord = { ...record, node: 'pve2', kernel: other, fai
 testFindings('node-health', [
   ['warns at the start about a node that got worse', build(), warning],
   ['does not repeat the warning before each node', { ...build(), scope: beforeNodeScope('pve1') }],
-  ['does not advise a rollback during one', { ...build(), config: { ...config(), rollback } }],
+  ['does not advise a rollback during one', { ...build(), config: { ...config(), ...forRollback(rollback) } }],
   ['leaves an offline node to the check online', build({ online: false, host: { answered: false, code: 'unreachable', why: 'no route' } })],
   ['warns although another kernel has failed on another node', build({}, kernel(old, other), failedOnPve2), warning],
 ]);

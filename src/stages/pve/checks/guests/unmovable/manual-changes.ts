@@ -3,7 +3,6 @@
  * tested before it is suggested. A listed change is only a candidate: it may turn out to be needless or not enough.
  */
 import { isNodeExcluded, listNodesWithout, locateNodeSetting, withNodeSettings } from '../../../../../config/node-settings.ts';
-import type { Config } from '../../../../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../../../model/cluster/node.ts';
 import { findThinPoolObstacle } from '../../../../../model/guests/disk-capacity.ts';
@@ -21,12 +20,14 @@ import { formatList } from '../../../../../model/text/format.ts';
 import { withPendingPackages } from '../../../../../model/cluster/node-versions.ts';
 import { findVersionObstacles } from '../../../../../model/guests/version-obstacles.ts';
 import { doCanariesBlockRunOf } from '../canaries.ts';
+import { getPurpose } from '../../../../../model/run/run-spec.ts';
+import type { RunConfig } from '../../../../../config/run-config.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
   readonly guest: GuestFacts;
   readonly cluster: ClusterState;
-  readonly config: Config;
+  readonly config: RunConfig;
 }
 
 export interface ManualChange {
@@ -324,7 +325,7 @@ function patchTargetFirst(facts: MigrationFacts): readonly ManualChange[] {
     editCluster(({ nodes }) => ({ nodes: nodes.map((node) => changed.find(({ name }) => name === node.name) ?? node) }));
   const isRunUnfinished = cluster.lock.known && cluster.lock.value !== 'free';
   // During a rollback, a run would spread the bad update.
-  const patchable = config.rollback === undefined ? refusing.filter(({ name }) => !isNodeExcluded(config, name)) : [];
+  const patchable = getPurpose(config).kind === 'node-rollback' ? [] : refusing.filter(({ name }) => !isNodeExcluded(config, name));
   const runs = patchable.flatMap((node): readonly ManualChange[] => {
     const apply = replaceNodes([withPendingPackages(node)]);
     const commands = [...(isRunUnfinished ? ['proxroll cancel'] : []), `proxroll run --node ${node.name}`];

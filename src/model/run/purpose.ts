@@ -1,0 +1,60 @@
+/** Says what a run is for, and how the journal stores that. */
+import type { Rollback } from './rollback.ts';
+
+export type RunPurpose =
+  | { readonly kind: 'patch' }
+  | { readonly kind: 'reboot-only' }
+  | { readonly kind: 'drain'; readonly node: string }
+  | { readonly kind: 'node-rollback'; readonly rollback: Rollback };
+
+/** The fields of `run.began` that hold the purpose. */
+export interface StoredPurpose {
+  readonly rebootOnly?: 'all' | 'due';
+  readonly manualNode?: string;
+  readonly rollback?: Rollback;
+}
+
+export function readStoredPurpose({ rebootOnly, manualNode, rollback }: StoredPurpose): RunPurpose {
+  if (rollback !== undefined) return { kind: 'node-rollback', rollback };
+  if (manualNode !== undefined) return { kind: 'drain', node: manualNode };
+  return { kind: rebootOnly === 'all' ? 'reboot-only' : 'patch' };
+}
+
+/** A run whose settings install nothing is stored as reboot-only, even without `--reboot-only`. */
+export function toStoredPurpose(purpose: RunPurpose, settings: { readonly upgrade: string; readonly reboot: string }): StoredPurpose {
+  switch (purpose.kind) {
+    case 'patch':
+      return settings.upgrade === 'none' ? { rebootOnly: settings.reboot === 'always' ? 'all' : 'due' } : {};
+    case 'reboot-only':
+      return { rebootOnly: 'all' };
+    case 'drain':
+      return { manualNode: purpose.node };
+    case 'node-rollback':
+      return { rollback: purpose.rollback };
+  }
+}
+
+/** An intervention is work that a person has ordered for one machine. It does not count as patching for schedules, approvals or metrics. */
+export function isIntervention({ kind }: RunPurpose): boolean {
+  switch (kind) {
+    case 'patch':
+    case 'reboot-only':
+      return false;
+    case 'drain':
+    case 'node-rollback':
+      return true;
+  }
+}
+
+/** Returns the node that an intervention works on. */
+export function findInterventionNode(purpose: RunPurpose): string | undefined {
+  switch (purpose.kind) {
+    case 'patch':
+    case 'reboot-only':
+      return undefined;
+    case 'drain':
+      return purpose.node;
+    case 'node-rollback':
+      return purpose.rollback.node;
+  }
+}
