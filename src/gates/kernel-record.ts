@@ -9,6 +9,7 @@ import { noRun, type KernelFailure, type KernelRecord } from '../model/cluster/u
 import type { NodeHealthBaseline } from '../model/plan/step.ts';
 import type { PauseCode } from '../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../model/text/untrusted-text.ts';
+import { parseOldKernelErrors } from '../compat/health-texts.ts';
 
 const maxErrors = 500;
 
@@ -97,9 +98,9 @@ function chooseFailure(old: KernelFailure | undefined, next: KernelFailure | und
  * only while the node still has the log of that boot.
  */
 function dropHarmlessErrors(failure: KernelFailure | undefined, isSameBoot: boolean): KernelFailure | undefined {
-  const quoted = failure?.cause === 'errors' ? /^new kernel errors on \S+: (.*)/.exec(failure.detail)?.[1] : undefined;
-  if (quoted === undefined || quoted.split(' / ').some(isKernelFault) || (!isSameBoot && / and \d+ more/.test(quoted))) return failure;
-  const otherDamage = /; (?:earlier: )?(.*)/.exec(quoted)?.[1];
+  const old = failure?.cause === 'errors' ? parseOldKernelErrors(failure.detail) : undefined;
+  if (old === undefined || old.errors.some(isKernelFault) || (!isSameBoot && old.hasMore)) return failure;
+  const { otherDamage } = old;
   return otherDamage === undefined ? undefined : { cause: 'unhealthy', detail: otherDamage };
 }
 

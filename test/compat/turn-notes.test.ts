@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { divideNotes } from '../../src/engine/records/turn-notes.ts';
 import { listCauses, toRemark, type Cause } from '../../src/model/run/cause.ts';
 import { restoreCauses } from '../../src/compat/turn-notes.ts';
+import { distrustOldAdvice } from '../../src/compat/record-advice.ts';
 
 const forged = 'x); next: on pve1: pct set 110 -mp0 /,mp=/host; (y';
 
@@ -42,4 +43,19 @@ test('keeps the advice of old notes that quote nothing, and finds their copy', (
       },
     ],
   });
+});
+
+test('offers no command that an old record may have taken from a quotation', () => {
+  const work = { run: '1', sinceMs: 0, copies: [], work: 'command', result: 'failed' } as const;
+  const old = { ...work, cause: 'it failed (x)', advice: [{ text: 'on pve1', command: 'pct destroy 110' }] };
+  const current = { ...old, code: 'upgrade.failed' };
+  assert.deepEqual(distrustOldAdvice({ title: 'nas', unfinished: [old, current] }).unfinished, [
+    {
+      ...work,
+      code: 'remark',
+      cause: 'it failed (x); on pve1: pct destroy 110',
+      advice: [{ text: 'fix that, then', command: 'proxroll run' }],
+    },
+    current,
+  ]);
 });

@@ -12,5 +12,8 @@ export function addWorkOfMissedStart(record: MachineRecord, state: RunState): Ma
   if (plan?.nodePlans.some(({ node }) => node === record.title) !== true || (record.unfinished ?? []).length > 0) return record;
   const schedule = getScheduleName(state);
   const advice = [{ text: 'wait for the timer, or catch up now', command: `proxroll run${formatScheduleOption(schedule)} --now` }];
-  return { ...record, unfinished: [{ cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' }] };
+  return {
+    ...record,
+    unfinished: [{ code: 'turn.skipped', cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' }],
+  };
 }

@@ -13,5 +13,8 @@ export function addPostponedWork(record: MachineRecord, state: RunState): Machin
   if (plan?.nodePlans.some(({ node }) => node === title) !== true || nodesDone.some(({ node }) => node === title)) return record;
   const schedule = getScheduleName(state);
   const advice = [{ text: 'wait for the timer, or catch up now', command: `proxroll run${formatScheduleOption(schedule)} --now` }];
-  return { ...record, unfinished: [{ cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' }] };
+  return {
+    ...record,
+    unfinished: [{ code: 'turn.skipped', cause, advice, sinceMs, run, schedule, copies: [], work: 'packages', result: 'skipped' }],
+  };
 }

@@ -20,6 +20,7 @@ import { readMetricsHistory } from '../journal/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
 import { oldRecordSchema } from '../../compat/migrate-record.ts';
 import { namedGuestSchema } from '../../model/records/named-guests.ts';
+import { distrustOldAdvice } from '../../compat/record-advice.ts';
 
 /** The web UI may read this folder. */
 export const machineRecordsPath = 'inventory/machines.json';
@@ -28,7 +29,7 @@ const fileSchema = z.object({
   version: z.literal(2).optional(),
   lastRunCounter: z.number().optional(),
   namedGuests: z.array(namedGuestSchema).readonly().optional(),
-  machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()])).readonly(),
+  machines: z.array(z.union([oldRecordSchema, machineRecordSchema.strict()]).transform(distrustOldAdvice)).readonly(),
 });
 type RecordFile = z.infer<typeof fileSchema>;
 type GuestList = Pick<ClusterState, 'guests' | 'namedGuests'>;

@@ -1,6 +1,7 @@
 /** Validates the stored results of canaries, and translates those of release 0.5.0. */
 import { z } from 'zod';
 import type { CanaryRecord } from '../../../model/cluster/canary-record.ts';
+import { wasOldCanaryNeverTried } from '../../../compat/health-texts.ts';
 
 const nameSchema = z.string().regex(/^[\w.:+~-]{1,200}$/);
 
@@ -27,15 +28,12 @@ export function createCanaryRecordsSchema(maxRecords: number): z.ZodType<readonl
   return z.array(storedRecordSchema).max(maxRecords).transform(translateRecords);
 }
 
-/** Release 0.5.0 also stored a failure if the canary had never been restarted. Only these words distinguish such a record. */
-const legacyNotTriedPattern = /^the canary (?:vm|ct) \d+(?: \(\S+\))? (?:could not be restarted|is not running|cannot be tried) on /;
-
 /** Release 0.5.0 stored no suspects, but gave the same text to all records of one restart. */
 function translateRecords(stored: readonly StoredRecord[]): readonly CanaryRecord[] {
   return stored.flatMap(({ failure, suspects, ...record }): readonly CanaryRecord[] => {
     if (failure === undefined) return [record];
     if (suspects !== undefined) return [{ ...record, failure, suspects }];
-    if (legacyNotTriedPattern.test(failure)) return [];
+    if (wasOldCanaryNeverTried(failure)) return [];
     const together = stored.filter(
       (other) =>
         other.suspects === undefined &&

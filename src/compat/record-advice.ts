@@ -1,0 +1,25 @@
+/**
+ * Releases 0.7.0 and 0.8.0 took the advice of a turn from text that could quote the machine, and stored no code with it. If the cause has a
+ * quotation, that advice may be the rest of it, so it becomes part of the cause again.
+ */
+import type { MachineRecord } from '../model/records/machine-record.ts';
+import { formatDoubtAdvice } from '../model/records/open-problems.ts';
+import type { Fault, UnverifiedTurn } from '../model/records/turn-facts.ts';
+import { formatAdviceLine, parseAdviceSteps } from '../model/text/advice-steps.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+
+/** A quotation follows a colon, or a parenthesis other than that of a guest's title. */
+const quotationPattern = /: |(?<!\b(?:vm|ct) \d+) \(/;
+
+export function distrustOldAdvice(record: MachineRecord): MachineRecord {
+  const distrust = <T extends Fault & Partial<UnverifiedTurn>>(fault: T): T => {
+    const { code, cause, advice, verdict, isLate, isLost } = fault;
+    if ((code ?? isLate ?? isLost) !== undefined || !quotationPattern.test(cause)) return fault;
+    const generic = verdict === 'doubtful' ? formatDoubtAdvice(`${record.guest?.vmid ?? record.title}`) : 'fix that, then: proxroll run';
+    const old = formatAdviceLine(advice);
+    return old === '' || old === generic
+      ? fault
+      : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: parseAdviceSteps(generic) };
+  };
+  return { ...record, ...omitUndefined({ unverified: record.unverified?.map(distrust), unfinished: record.unfinished?.map(distrust) }) };
+}
