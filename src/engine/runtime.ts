@@ -132,7 +132,7 @@ export interface MachinePatchStage {
   /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: RunConfig): number;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */
-  findSkipReason?(machinePlan: MachinePlan, context: RunContext): Cause | string | undefined;
+  findSkipReason?(machinePlan: MachinePlan, context: RunContext): Cause | undefined;
   /** Pauses the run if a turn that continues after a pause would now do more than the plan admits. */
   admitResumedTurn?(machinePlan: MachinePlan, context: RunContext): Promise<void>;
   /** Registers in `context.hosts` how the step's machine is reached now. A process knows that only of the machines that it has worked on. */

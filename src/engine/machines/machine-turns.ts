@@ -192,7 +192,6 @@ async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, contex
 
 async function findSkipReason(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<Cause | undefined> {
   const skipReason = await runOrReturnSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
-  if (typeof skipReason === 'string') return { code: 'turn.skipped', headline: skipReason };
   if (skipReason === undefined || !('why' in skipReason)) return skipReason;
   return { code: 'turn.skipped', headline: skipReason.why, ...omitUndefined({ advice: skipReason.remedy }) };
 }

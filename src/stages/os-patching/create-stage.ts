@@ -63,6 +63,7 @@ import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 import { packageManagerDrivers } from './package-managers/index.ts';
 import type { RunConfig } from '../../config/run-config.ts';
+import { appendSkipReason } from '../../model/plan/skip-causes.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -196,11 +197,13 @@ export function createOsPatchingStage(
     findSkipReason: (machinePlan, context) => {
       const cluster = context.getClusterState();
       const hold = findNodeHoldForStep(machinePlan.steps[0], cluster);
-      if (hold !== undefined) return `${hold.why}; next: ${hold.remedy}`;
+      if (hold !== undefined) return { code: 'turn.skipped', headline: hold.why, ...omitUndefined({ advice: hold.remedy }) };
       const why =
         explainReplacedGuest(machinePlan.steps[0], cluster.guests) ??
         explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests, context.state().protectedGuests);
-      return why && `${why}; next: to plan it again: proxroll ${formatCommandWithScope('run', context.state())}`;
+      return why === undefined
+        ? undefined
+        : { code: 'turn.skipped', headline: why, advice: `to plan it again: proxroll ${formatCommandWithScope('run', context.state())}` };
     },
     undo: async (step, failure, context) => {
       if (await isDamageKnownAsUnrelated(step, failure.code, context)) return undefined;
@@ -356,7 +359,7 @@ function withoutUpdateCommand({ settings: { update: _, ...settings }, ...machine
 
 function addSkippedRestart(reason: SkipReason, restart: SkipReason | undefined): Omit<PlannedSkip, 'subject'> {
   if (restart === undefined) return reason;
-  return isSkippedAsUpToDate(reason) ? restart : { ...reason, why: `${reason.why}; ${restart.why}`, whyIfRestarted: reason.why };
+  return isSkippedAsUpToDate(reason) ? restart : { ...appendSkipReason(reason, restart), whyIfRestarted: reason.why };
 }
 
 /**
