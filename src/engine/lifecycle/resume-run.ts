@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
-import { getStepKindWithoutStage } from '../../model/plan/step.ts';
+import { getStepKindWithoutStage, type StepName } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { executeRun, type RunOptions, type RunExecutionResult } from './execute-run.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
@@ -100,7 +100,7 @@ function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandov
   return mode === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
 }
 
-const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
+const preparationSteps = new Set<StepName>(['refresh', 'fetch', 'balancer-off']);
 
 /**
  * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.

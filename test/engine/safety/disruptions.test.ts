@@ -50,7 +50,7 @@ const machineStep = (kind: MachineStepName, more: object = {}): MachineStep => (
   awaited: '',
   ...more,
 });
-const dnsStep = (kind: string): MachineStep => machineStep(kind, { node: dns, guest: { vmid: 120, kind: 'lxc' } });
+const dnsStep = (kind: MachineStepName): MachineStep => machineStep(kind, { node: dns, guest: { vmid: 120, kind: 'lxc' } });
 const stopped = (vmid: number, title: string): RunEvent => ({
   type: 'change.made',
   change: { kind: 'guest-stopped', vmid, guest: 'qemu', title, home: 'pve2' },

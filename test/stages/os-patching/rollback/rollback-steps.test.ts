@@ -31,7 +31,7 @@ const failures: readonly [
   code: PauseCode,
   steps: readonly string[] | undefined,
 ][] = [
-  ...['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'].flatMap((name): typeof failures => [
+  ...(['upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'] as const).flatMap((name): typeof failures => [
     [[], name, 'upgrade.failed', fullRollback],
     [[], name, 'plan.moved', ['drop-snapshot']],
   ]),
