@@ -46,6 +46,8 @@ const runState = [
   'src/engine/journal/outcome.ts',
   'src/engine/journal/machine-changes.ts',
   'src/engine/journal/skipped-machines.ts',
+  'src/engine/journal/turn-state.ts',
+  'src/engine/journal/turn-waves.ts',
   'src/engine/journal/unpatched-machines.ts',
 ];
 
