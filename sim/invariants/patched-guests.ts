@@ -7,18 +7,12 @@ import { isListedForPatching } from './configuration.ts';
 import { beganTooLateToProtect, findPendingHaMoveRequest } from './ha-requests.ts';
 import { findFirstViolation, type RunHistory } from './history.ts';
 import { findStopsByOperator } from './operator-stops.ts';
+import { listReportedAsDamaged } from './reported-damage.ts';
 
 export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
   if (!finished && !journal.some(({ event }) => event.type === 'run.abandoned')) return undefined;
   // What a cancelled run lists as unfinished does not count, because it says only that the guest was changed, not that it is broken.
-  const reported = journal.flatMap(({ event }) => {
-    if (event.type === 'warned') return [`${event.subject}: ${event.headline}`];
-    return event.type === 'node.done'
-      ? event.left.map((text) => `${event.node}: ${text}`)
-      : event.type === 'run.finished'
-        ? event.left
-        : [];
-  });
+  const reported = listReportedAsDamaged(journal);
   for (const guest of world.guests.all) {
     const isNamed = isListedForPatching(guest.vmid, { world, config });
     // The guest's turn is not responsible for later events, such as a power failure of its node.
@@ -28,7 +22,7 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
       .some(({ event }) => event.type === 'guest.runs' && event.vmid === guest.vmid && event.how === 'started');
     const what = isNamed && !isStartedLater ? findLostService(guest) : undefined;
     const isIntended = config.unattended_upgrades === 'remove' && what === 'runs without unattended-upgrades.service';
-    if (what !== undefined && !isIntended && !reported.some((text) => text.startsWith(`${formatGuestTitle(guest)}: `)))
+    if (what !== undefined && !isIntended && !reported.includes(formatGuestTitle(guest)))
       return `${formatGuestTitle(guest)} ${what}, but the run does not report it`;
   }
   return undefined;

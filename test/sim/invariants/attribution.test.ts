@@ -11,7 +11,7 @@ import type { FaultEffect, WorldCommand, WorldEvent } from '../../../sim/world/e
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { GuestSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import type { RunEvent } from '../../../src/model/run/event.ts';
+import type { RunEvent, RunEventPayload } from '../../../src/model/run/event.ts';
 import { createTestWorld } from '../test-world.ts';
 
 type RawConfig = Readonly<Record<string, unknown>>;
@@ -144,7 +144,7 @@ test('invariant 7 accepts a change that a cancelled run has left only if that ru
       ),
     );
   };
-  assert.equal(judgeLeftover(['vm 101 is stopped on pve1']), undefined);
+  assert.equal(judgeLeftover(['vm 101 is stopped on pve1 (undo it with: qm start 101)']), undefined);
   assert.equal(judgeLeftover([]), 'the run finished without reverting its temporary change to vm 101');
 });
 
@@ -454,3 +454,31 @@ for (const number of [38, 46])
     assert.equal(judge(number, acceptAt(third)), undefined);
     assert.match(judge(number, acceptAt(second)) ?? 'excused', /although pve3/);
   });
+
+const endsTurn = (node: string, more: Partial<RunEventPayload<'node.done'>> = {}): Entry => ({
+  journal: { type: 'node.done', node, packages: 1, rebooted: false, left: [], ...more },
+});
+const finishes = (more: Partial<RunEventPayload<'run.finished'>> = {}): Entry => ({
+  journal: { type: 'run.finished', patched: [], left: [], ...more },
+});
+
+test('invariant 13 accepts a lost service only if its guest is reported as failed, doubtful or unhealthy', () => {
+  const subject = 'ct 110 (web)';
+  const judgeReport = (report: Entry) => {
+    const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: { services: ['nginx.service'] } } } as const;
+    const history = buildHistory({ guests }, [report], { guests: { patch: { 110: 'web' } } });
+    const inside = history.world.guest(110).inside ?? assert.fail('the guest has no system');
+    inside.services = inside.services.filter((name) => name !== 'nginx.service');
+    return judge(13, history);
+  };
+  const warning = { type: 'warned', subject, headline: 'a restart is due', advice: '' } as const;
+  for (const note of [
+    endsTurn(subject, { left: ['a restart is due'] }),
+    { journal: warning },
+    finishes({ left: [`${subject}: a restart is due`] }),
+  ])
+    assert.equal(judgeReport(note), 'ct 110 (web) runs without nginx.service, but the run does not report it');
+  assert.equal(judgeReport(endsTurn(subject, { failed: true })), undefined);
+  assert.equal(judgeReport({ journal: { ...warning, headline: 'may not work', isDoubt: true } }), undefined);
+  assert.equal(judgeReport(finishes({ unhealthy: [{ subject, problem: 'nginx.service is not running' }] })), undefined);
+});
