@@ -37,7 +37,9 @@ export function checkOutdatedCephReported({ facts, journal, world }: RunHistory)
       journal.find(({ event }) => event.type === 'plan.made');
     if (facts.slice(turnEnd?.at).some(({ event }) => event.type === 'package.changed' && event.node === name)) continue;
     if (finished.patched.includes(name)) return `${name} is reported as patched, but ${formatCephDaemon(daemon)} runs old code`;
-    if (!finished.left.some((line) => line.startsWith(`${name}: `)))
+    // A node that the run has skipped needs only its reason. One that it has upgraded needs a note about the missing restart.
+    const isUpgraded = turnEnd?.event.type === 'node.done' && turnEnd.event.packages > 0;
+    if (!finished.left.some((line) => line.startsWith(`${name}: `) && (!isUpgraded || /Ceph|reboot/.test(line))))
       return `${formatCephDaemon(daemon)} runs old code, and the report does not mention ${name}`;
   }
   return undefined;
@@ -92,7 +94,11 @@ export function checkNoOsdLeftStopped({ facts, journal, world }: RunHistory): st
     .filter((osd) => !hasCrashedByItself(formatCephDaemon(osd), facts))
     .find(
       ({ id, node, state, isRestarting, isBroken }) =>
-        node.power === 'up' && state !== 'active' && !isRestarting && !isBroken && !advice.some((text) => text.includes(`ceph-osd@${id}`)),
+        node.power === 'up' &&
+        state !== 'active' &&
+        !isRestarting &&
+        !isBroken &&
+        !advice.some((text) => new RegExp(`ceph-osd@${id}\\b`).test(text)),
     );
   return stopped === undefined ? undefined : `${formatCephDaemon(stopped)} is still stopped`;
 }

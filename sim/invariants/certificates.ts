@@ -13,14 +13,17 @@ export function checkCertificatesIntact({ world, finished, config, journal }: Ru
     const fault = finished ? tls?.findRestartError() : undefined;
     if (fault !== undefined) return `the TLS server on ${machine} would fail to restart: ${fault}`;
   }
-  // A key counts as reported if a clean-up step never finished, and the turn of its certificate lists remaining work.
+  // A key counts as reported if a clean-up step never finished, and the turn of its certificate has failed or mentions the key.
   const unfinished = new Set<string>();
   for (const { event } of journal) {
     if (event.type === 'step.started' && event.step.endsWith('/tidy')) unfinished.add(event.step);
     if (event.type === 'step.done') unfinished.delete(event.step);
   }
   const isReported = journal.some(
-    ({ event }) => event.type === 'node.done' && event.left.length > 0 && [...unfinished].some((id) => id.includes(`/${event.node}/`)),
+    ({ event }) =>
+      event.type === 'node.done' &&
+      (event.failed === true || event.left.some((note) => /\bkeys?\b/.test(note))) &&
+      [...unfinished].some((id) => id.includes(`/${event.node}/`)),
   );
   const left = machines.find(({ files }) => [...files.keys()].some((path) => path.includes('.proxroll-')));
   return !finished || isReported || left === undefined ? undefined : `an unused private key was left on ${left.name}`;

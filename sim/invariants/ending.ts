@@ -1,6 +1,7 @@
 /** Checks that a finished run reports everything that is down, because nobody would otherwise look for it. */
 import { splitIntoRuns, type RunHistory, type TimedJournalEvent } from './history.ts';
 import type { RunEventPayload } from '../../src/model/run/event.ts';
+import { listReportedAsDamaged } from './reported-damage.ts';
 
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
@@ -44,16 +45,18 @@ function findUnreportedOutage(
       states.set(event.vmid, { isDown: event.type === 'guest.stopped' && event.cause !== 'operator', forMs });
   }
   const isDown = (last: LastState | undefined): boolean => last?.isDown === true && last.forMs > detectionDelayMs;
-  for (const name of patched) if (isDown(powers.get(name)) && !left.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
+  const damaged = listReportedAsDamaged([...before, end]);
+  for (const name of patched) if (isDown(powers.get(name)) && !damaged.includes(name)) return `${name} is down`;
   for (const vmid of ours) {
     const { title, node } = world.guests.find(vmid) ?? {};
     if (title === undefined || !isDown(states.get(vmid))) continue;
     const isReported =
-      after?.displacedGuests.some((guest) => guest.vmid === vmid) === true ||
+      damaged.some((subject) => subject.startsWith(`${title} (`)) ||
+      after?.displacedGuests.some((guest) => guest.vmid === vmid && guest.stopped === true) === true ||
       // Reporting the node as unreachable covers all its guests.
       after?.unreachableNodes?.some((silent) => silent.node === node) === true ||
       // These two fields are free text, in which the guest must be named.
-      left.some((text) => text.startsWith(`${title} `)) ||
+      left.some((text) => text.startsWith(`${title} `) && /\b(stopped|down|not running)\b/.test(text)) ||
       new RegExp(`${title}(?!\\d)`).test(after?.uncheckedReason ?? '');
     if (!isReported) return `${title} is not running`;
   }

@@ -14,9 +14,9 @@ export function isExporterTitle(title: string): boolean {
 /**
  * Returns the first exporter whose state contradicts the final report.
  *
- * @param left The problems that the final report lists.
+ * @param damaged The titles that the run reports as failed or unhealthy.
  */
-export function checkExportersReported(world: World, done: readonly string[], left: readonly string[]): string | undefined {
+export function checkExportersReported(world: World, done: readonly string[], damaged: readonly string[]): string | undefined {
   for (const [title, machine] of [...world.nodes.map(withTitle), ...world.allMachines.map(withTitle)]) {
     if (!machine.alive || machine.power !== 'up') continue;
     for (const kind of exporterNames) {
@@ -25,7 +25,7 @@ export function checkExportersReported(world: World, done: readonly string[], le
       if (done.includes(name) && !(runs && isExporterConfigLoaded(machine, kind)))
         return `${name} is reported as done, but is not running with its configured settings`;
       const ranBefore = (machine.spec.installed?.[getExporterPackageName(kind)] ?? '') !== '';
-      if (ranBefore && !runs && !left.some((line) => line.startsWith(name))) return `${name} was running before the run and is now down`;
+      if (ranBefore && !runs && !damaged.includes(name)) return `${name} was running before the run and is now down`;
     }
   }
   return undefined;

@@ -9,6 +9,12 @@ function formatPair({ PROXROLL_HOOK: hook, PROXROLL_KIND: kind, PROXROLL_VMID: v
   return `hook ${hook ?? ''} for ${kind ?? ''} ${vmid ?? name ?? ''}`.trim();
 }
 
+/** The hooks of a whole run have neither a VMID nor a name. */
+function namesAfterHook(line: string, { PROXROLL_HOOK: hook = '', PROXROLL_VMID: vmid, PROXROLL_NAME: name }: Environment): boolean {
+  const subject = vmid ?? name;
+  return line.startsWith(`hook ${hook} after `) && (subject === undefined || line.includes(` ${subject} `));
+}
+
 /** When a run has ended, every "before" command that started must have been followed by its "after" command, or be reported as due. */
 export function checkAfterHooksRan({ facts, journal, config }: RunHistory): string | undefined {
   const end = journal.filter(({ event }) => event.type === 'run.finished' || event.type === 'run.abandoned').at(-1);
@@ -16,14 +22,14 @@ export function checkAfterHooksRan({ facts, journal, config }: RunHistory): stri
   const reported = journal.flatMap(({ event }) =>
     event.type === 'run.finished' ? event.left : event.type === 'run.abandoned' ? event.outstanding : [],
   );
-  const open = new Map<string, string>();
+  const open = new Map<string, Environment>();
   for (const { event } of facts.slice(0, end.at)) {
     if (event.type !== 'hook.started') continue;
     const { PROXROLL_HOOK: hook = '', PROXROLL_PHASE: phase } = event.environment;
     if (phase === 'after') open.delete(formatPair(event.environment));
-    else if (config.hooks[hook]?.after !== undefined) open.set(formatPair(event.environment), hook);
+    else if (config.hooks[hook]?.after !== undefined) open.set(formatPair(event.environment), event.environment);
   }
-  const [pair] = [...open].find(([, hook]) => !reported.some((line) => line.startsWith(`hook ${hook} after `))) ?? [];
+  const [pair] = [...open].find(([, environment]) => !reported.some((line) => namesAfterHook(line, environment))) ?? [];
   return pair === undefined ? undefined : `the "before" command of ${pair} started, but its "after" command never did`;
 }
 

@@ -90,7 +90,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
   const unreverted = listUnrevertedChanges(journal);
-  const open = unreverted.find((change) => !reported.some((line) => line.includes(change)));
+  const open = unreverted.find((change) => !reported.some((line) => line.includes(change) && line.includes('(undo it with: ')));
   if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
   const isOperatorMaintenance = (node: string): boolean =>
     atStart.maintenance.includes(node) ||

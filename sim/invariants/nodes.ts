@@ -20,6 +20,7 @@ import { listAllRejectionPins, listDueUpdates } from './withheld.ts';
 import { mayWaitForKernel } from './kernel-waits.ts';
 import { readNodeSettings, checkHeldRebootsReported } from './node-settings.ts';
 import { findLimitingPlan } from './approved-versions.ts';
+import { listReportedAsDamaged } from './reported-damage.ts';
 
 /** A run cannot notice a change that happens this shortly before its command. */
 const raceWindowMs = 15_000;
@@ -293,7 +294,7 @@ export function checkReportedNodesPatched(history: RunHistory): string | undefin
   }
   const done = journal.find(({ event }) => event.type === 'run.finished')?.event;
   if (done?.type !== 'run.finished') return undefined;
-  return checkHeldRebootsReported(history) ?? checkExportersReported(world, done.patched, done.left);
+  return checkHeldRebootsReported(history) ?? checkExportersReported(world, done.patched, listReportedAsDamaged(journal));
 }
 
 function findUnpatchedMachine(
@@ -329,12 +330,11 @@ function findUnpatchedMachine(
       isLimitedByApproval && done.left.some((line) => line.startsWith(`${name}: `) && /approved|updates have appeared/.test(line));
     if (upgrade === 'full' && !isRollback && due.length > 0 && !isReported)
       return `${name} is reported as patched, but has ${due.length} packages pending`;
-    const left =
-      done.left.some((line) => line.startsWith(name)) ||
-      run.some(({ event }) => event.type === 'node.done' && event.node === name && event.left.length > 0);
+    const isExplained =
+      done.left.some((line) => line.startsWith(`${name}: `) && /reboot|restart/.test(line)) || listReportedAsDamaged(run).includes(name);
     const isPinnedBack =
       machine.runningKernel === machine.newestKernel && facts.some(({ event }) => getFaultEffect(event, 'pins-kernel-back')?.node === name);
-    if (machine.runningKernel !== machine.nextKernel && !left && !isPinnedBack)
+    if (machine.runningKernel !== machine.nextKernel && !isExplained && !isPinnedBack)
       return `${name} is reported as patched, but still runs kernel ${machine.runningKernel}`;
   }
   return undefined;

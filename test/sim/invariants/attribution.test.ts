@@ -482,3 +482,72 @@ test('invariant 13 accepts a lost service only if its guest is reported as faile
   assert.equal(judgeReport({ journal: { ...warning, headline: 'may not work', isDoubt: true } }), undefined);
   assert.equal(judgeReport(finishes({ unhealthy: [{ subject, problem: 'nginx.service is not running' }] })), undefined);
 });
+
+test('invariant 7 does not take another note about a guest for the report of its temporary change', () => {
+  const change = { kind: 'guest-stopped', vmid: 101, guest: 'qemu', title: 'vm 101', home: 'pve1' } as const;
+  const history = buildHistory({}, [{ journal: { type: 'change.made', change } }, finishes({ left: ['vm 101: a restart is due'] })]);
+  assert.equal(judge(7, history), 'the run finished without reverting its temporary change to vm 101');
+});
+
+test('invariant 8 accepts an old kernel only with a note about the reboot of that node', () => {
+  const judgeNote = (note: string) => {
+    const history = buildHistory({ nodes: { pve1: {} }, guests: {} }, [finishes({ patched: ['pve1'], left: [note] })]);
+    history.world.node('pve1').runningKernel = '6.8.12-1-pve';
+    return judge(8, history);
+  };
+  for (const note of ['pve1: not approved: vim 2', 'pve10: a reboot is due'])
+    assert.equal(judgeNote(note), 'pve1 is reported as patched, but still runs kernel 6.8.12-1-pve');
+  assert.equal(judgeNote('pve1: a reboot is due'), undefined);
+});
+
+test('invariant 8 accepts an exporter that has stopped only if it is reported as damaged', () => {
+  const title = 'node exporter on pve1';
+  const judgeTurn = (turn: Entry) => {
+    const nodes = { pve1: { installed: { 'prometheus-node-exporter': '1.9.0-1' } } };
+    const history = buildHistory({ nodes, guests: {} }, [turn, finishes({ left: [`${title}: a note`] })]);
+    history.world.node('pve1').services = [];
+    return judge(8, history);
+  };
+  assert.equal(judgeTurn(endsTurn(title)), 'node exporter on pve1 was running before the run and is now down');
+  assert.equal(judgeTurn(endsTurn(title, { failed: true })), undefined);
+});
+
+test('invariant 12 does not take a due reboot for the report that a node is down', () => {
+  const fails: Entry = { type: 'node.down', node: 'pve1', how: 'power' };
+  const judgeEnd = (end: Entry) =>
+    judge(12, buildHistory({}, [{ journal: runBegins }, endsTurn('pve1'), fails, beginsTurn('before:pve2'), end]));
+  assert.equal(judgeEnd(finishes({ left: ['pve1: a reboot is due'] })), 'pve1 is down, but the final report does not mention it');
+  assert.equal(judgeEnd(finishes({ unhealthy: [{ subject: 'pve1', problem: 'it does not answer' }] })), undefined);
+});
+
+test('invariant 12 does not take a due restart or another node for the report that a guest is down', () => {
+  const leaves = { type: 'guest.leaving', vmid: 101 } as RunEvent;
+  const outage = [{ journal: runBegins }, { journal: leaves }, stops(101, 'pve2', 'crash'), beginsTurn('before:pve2')];
+  const judgeEnd = (end: Entry) => judge(12, buildHistory({}, [...outage, end]));
+  const moved = { vmid: 101, title: 'vm 101 (db)', on: 'pve2', planned: 'pve1', why: 'someone else moved it' };
+  for (const end of [finishes({ left: ['vm 101 (db): a restart is due'] }), finishes({ after: { displacedGuests: [moved], oldQemu: [] } })])
+    assert.equal(judgeEnd(end), 'vm 101 is not running, but the final report does not mention it');
+  assert.equal(judgeEnd(finishes({ after: { displacedGuests: [{ ...moved, stopped: true }], oldQemu: [] } })), undefined);
+});
+
+test('invariant 26 accepts old Ceph code on an upgraded node only with a note about Ceph or its reboot', () => {
+  const judgeNote = (note: string) => {
+    const history = buildHistory({ ceph: {}, nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2] } } }, [
+      endsTurn('pve1'),
+      finishes({ left: [note] }),
+    ]);
+    for (const daemon of history.world.ceph.daemons.on('pve1')) daemon.isOutdated = true;
+    return judge(26, history);
+  };
+  assert.match(judgeNote('pve1: updates have appeared since its upgrade (curl)') ?? '', /runs old code/);
+  assert.equal(judgeNote('pve1: a restart of mon.pve1 is needed to run the new Ceph'), undefined);
+});
+
+test('invariant 30 does not take the due hook of one node for that of another', () => {
+  const environment = { PROXROLL_HOOK: 'k8s', PROXROLL_PHASE: 'before', PROXROLL_KIND: 'node', PROXROLL_NAME: 'pve1' };
+  const starts = { type: 'hook.started', environment } as const;
+  const config = { hooks: { k8s: { for: 'nodes', before: ['/bin/true'], after: ['/bin/true'] } } };
+  const judgeNote = (note: string) => judge(30, buildHistory({}, [starts, finishes({ left: [note] })], config));
+  assert.match(judgeNote('hook k8s after pve2 is due (undo it with: on pve1: /bin/true)') ?? '', /hook k8s for node pve1 started/);
+  assert.equal(judgeNote('hook k8s after pve1 is due (undo it with: on pve1: /bin/true)'), undefined);
+});
