@@ -1,12 +1,12 @@
 /** Tests the first run without a configuration, on a single node and on three nodes with guests on local disks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { homeLabWorld, singleNodeWorld, twoNodeWorld } from '../../sim/world/presets.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
 import { skipUnlessInstalled } from '../support/required-programs.ts';
 import { TmuxTerminal } from '../support/tmux-terminal.ts';
 import { SimulatedProgram, type InteractiveTerminal } from './simulated-program.ts';
+import { bundleProgram } from '../support/bundled-program.ts';
 
 const config = '# Mine.\nwindows: []';
 
@@ -140,8 +140,8 @@ for (const [world, shown] of [
     { skip: skipUnlessInstalled('tmux') },
     async () => {
       const screen = new TmuxTerminal();
-      const program = fileURLToPath(new URL('first-run-here.ts', import.meta.url));
-      await screen.runs(100, 50, `'${process.execPath}' --import ./test/plain.mjs '${program}' ${world}`);
+      const program = await bundleProgram('test/cli/first-run-here.ts');
+      await screen.runs(100, 50, `'${process.execPath}' '${program}' ${world}`);
       try {
         await screen.shows(/^Shut them down for the reboot\? \[y\/N\]/m);
         await screen.types('y\n');

@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
+import { bundleProgram } from '../support/bundled-program.ts';
 
-const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
-const plain = fileURLToPath(new URL('../plain.mjs', import.meta.url));
-const program = `${process.execPath} --import ${plain} ${main} config show --all`;
+const main = await bundleProgram('src/main.ts');
+const program = `${process.execPath} ${main} config show --all`;
 
 function inShell(line: string): { readonly exit: number | null; readonly out: string; readonly err: string } {
   const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', line], { encoding: 'utf8' });

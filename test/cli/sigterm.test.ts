@@ -7,11 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { ofProcess } from '../adapters/ssh/sshd.ts';
+import { bundleProgram } from '../support/bundled-program.ts';
 
-const loader = new URL('../plain.mjs', import.meta.url).href;
-const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
+const main = await bundleProgram('src/main.ts');
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-end-'));
 after(() => rmSync(folder, { recursive: true }));
 
@@ -23,7 +22,7 @@ test(
     writeFileSync(join(folder, 'pveversion'), '#!/bin/sh\necho pve-manager/9.0.1/0123456789abcdef\n', { mode: 0o755 });
     writeFileSync(join(folder, 'cat'), `#!/bin/sh\necho $$ >>${begun}\nexec sleep 900\n`, { mode: 0o755 });
     const inPlace = 'mount --bind "$1" /usr/local/sbin && shift && exec "$@"';
-    const argv = ['-m', 'sh', '-c', inPlace, 'sh', folder, process.execPath, '--import', loader, main, 'check'];
+    const argv = ['-m', 'sh', '-c', inPlace, 'sh', folder, process.execPath, main, 'check'];
     const program = spawn('unshare', argv, { stdio: 'ignore' });
     const ended = once(program, 'exit');
     while (!existsSync(begun) || readFileSync(begun, 'utf8') === '') {

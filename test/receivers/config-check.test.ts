@@ -11,12 +11,13 @@ import { createSelfSignedCertificate } from '../builders/certificate.ts';
 import { freePort } from '../monitoring/programs.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
+import { bundleProgram } from '../support/bundled-program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-config-check-'));
 after(() => rmSync(folder, { recursive: true }));
 const credentials = join(folder, 'credentials');
 mkdirSync(credentials);
-const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
+const main = await bundleProgram('src/main.ts');
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const certificate = createSelfSignedCertificate();
 
@@ -40,7 +41,7 @@ interface Ran {
 async function proxroll(receivers: readonly string[], words: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ran> {
   const config = join(folder, 'config.yaml');
   writeFileSync(config, `receivers:\n${receivers.map((line) => `  ${line}\n`).join('')}`);
-  const argv = ['--import', './test/plain.mjs', main, '-c', config, ...words];
+  const argv = [main, '-c', config, ...words];
   const child = spawn(process.execPath, argv, { cwd: root, env: { PATH: process.env['PATH'], ...env } });
   let printed = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (printed += chunk.toString()));

@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { skipUnlessInstalled } from '../../support/required-programs.ts';
 import { TmuxTerminal } from '../../support/tmux-terminal.ts';
 import { selectTestCases } from '../../runner/test-sampling.ts';
+import { bundleProgram } from '../../support/bundled-program.ts';
 
-const service = fileURLToPath(new URL('../service-here.ts', import.meta.url));
-const program = fileURLToPath(new URL('../follow-here.ts', import.meta.url));
+const service = await bundleProgram('test/report/service-here.ts');
+const program = await bundleProgram('test/report/follow-here.ts');
 const shared = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
 after(() => rm(shared, { recursive: true, force: true }));
 
 /** The service, and who follows it, in one terminal. */
 async function open(screen: TmuxTerminal, columns: number, rows: number, folder: string, env: string): Promise<void> {
-  const node = `'${process.execPath}' --import ./test/plain.mjs`;
+  const node = `'${process.execPath}'`;
   await screen.runs(
     columns,
     rows,
@@ -95,7 +95,7 @@ test('^C stops only the follower and restores the screen', { skip: skipUnlessIns
   }
 });
 
-const demo = `'${process.execPath}' --import ./test/plain.mjs src/main.ts demo`;
+const demo = `'${process.execPath}' '${await bundleProgram('src/main.ts')}' demo`;
 
 test('the demo leaves its summary on the screen and removes the live view', { skip: skipUnlessInstalled('tmux') }, async () => {
   const screen = new TmuxTerminal();
