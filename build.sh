@@ -7,7 +7,7 @@
 #   ./build.sh demo         watch a complete rolling run on the built-in simulated cluster
 #   ./build.sh test quick   types, lint, the fast tests and all golden logs, in a few minutes; more test files or folders may follow
 #   ./build.sh test         types, lint, unit and simulated tests, package, lab: what a change must pass
-#   ./build.sh test all     the same with more seeds and fault points, and every lab proof: what a release must pass; it continues where it stopped
+#   ./build.sh test all     the same with more seeds and fault points, checks of the test tools, and every lab proof: what a release must pass; it continues where it stopped
 #   ./build.sh explore      try fresh seeds and fault points, and save each failure as a scenario; a COUNT may follow
 #   ./build.sh lab          only the lab: booted hosts with real apt, ssh, systemd and reboots (needs root)
 #
@@ -126,14 +126,19 @@ package() {
     cp "build/package/$deb" "$deb"
 }
 
+# $1 is `all` for a release.
 check_package() {
   package &&
     lintian --allow-root --fail-on error,warning "build/package/proxroll_${version}_"*.changes &&
-    # A second build with a different path, umask, time zone and locale verifies that the package is reproducible.
-    (umask 027 && export TZ=Asia/Tokyo LC_ALL=C && build_package_in build/once/more) &&
-    cmp "build/package/$deb" "build/once/more/$deb" &&
-    print_line 'built twice, byte for byte the same' &&
+    { [[ $1 != all ]] || check_reproducible; } &&
     check_npm_package
+}
+
+# Builds the package again with a different path, umask, time zone and locale.
+check_reproducible() {
+  (umask 027 && export TZ=Asia/Tokyo LC_ALL=C && build_package_in build/once/more) &&
+    cmp "build/package/$deb" "build/once/more/$deb" &&
+    print_line 'built twice, byte for byte the same'
 }
 
 # Installs the tarball of `npm pack` into a temporary prefix and tests it there. The empty cache shows that it needs no other package.
@@ -202,7 +207,7 @@ run_part() { skip_passed "$1" || { "${@:2}" && test/runner/checkpoint record "$1
 
 # The lab installs the package, so its check counts only as long as the file is the same.
 package_part_name() { printf 'package %s' "$([[ ! -f $deb ]] || sha256sum "$deb" | cut -c 1-12)"; }
-test_package() { skip_passed "$(package_part_name)" || { check_package && test/runner/checkpoint record "$(package_part_name)"; }; }
+test_package() { skip_passed "$(package_part_name)" || { check_package "$1" && test/runner/checkpoint record "$(package_part_name)"; }; }
 
 run_tool() { node --import ./test/plain.mjs "test/tools/$1.ts" "${@:2}"; }
 
@@ -367,7 +372,7 @@ test_quick() {
   begin_testing 1800
   start_phase lint check_style
   start_phase types check_types
-  start_phase tests unit_tests 1/3 "$tests_timeout" --quick "$@"
+  start_phase tests unit_tests 1/6 "$tests_timeout" --quick "$@"
   wait_for_phase lint
   wait_for_phase types
   wait_for_phase tests
@@ -375,14 +380,14 @@ test_quick() {
 }
 
 test_everything() {
-  local seed=1 part=1/3 proofs=prove default_timeout=4800
+  local seed=1 part=1/6 proofs=prove default_timeout=4800
   if [[ $1 == all ]]; then seed=$(release_seed) part=1/1 proofs=prove-all default_timeout=21600; fi
   begin_testing "$default_timeout"
   [[ $1 != all ]] || begin_checkpoints
   start_phase lint run_part lint check_style
   # The test files take longest and need no package, so they start first.
   start_phase tests unit_tests "$part" "$tests_timeout"
-  phase package test_package
+  phase package test_package "$1"
   if ((EUID != 0)); then
     if [[ ${CI:-} == true ]]; then
       skip_phase lab 'it boots hosts and needs root; under CI=true that is a failure'

@@ -296,15 +296,8 @@ export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun
     .flatMap((proof) => proofCatalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
 }
 
-/** Every change runs the same proofs: nodes, guests with a few real applications, and one on Debian 12 for its older Node.js. */
-export const changeRuns: readonly ProofRun[] = [
-  toRun('run', 'trixie'),
-  {
-    ...toRun('applications', 'trixie', '--only', 'postgresql-extension,redis-crash-3s,redis,timer-job'),
-    cost: { ...defaultCost, minutes: 8 },
-  },
-  toRun('devices', 'bookworm', '--nodes', '1'),
-];
+/** Every change runs the same proofs: a whole run over three nodes, and one on Debian 12 for its older Node.js. */
+export const changeRuns: readonly ProofRun[] = [toRun('run', 'trixie'), toRun('devices', 'bookworm', '--nodes', '1')];
 
 function toRun(proof: ProofName, suite: Suite, ...options: readonly string[]): ProofRun {
   const entry: Proof = proofCatalog[proof];

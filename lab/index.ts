@@ -23,7 +23,7 @@ import type { LabRun } from './isolation/lab-run.ts';
 import type { LabRequest } from './cli/request.ts';
 
 const usage = `usage: node --import tsx lab/index.ts COMMAND
-  prove DEB [--seed N]          what a change must pass: whole runs on a cluster, guests with real applications and network devices
+  prove DEB [--seed N]          what a change must pass: whole runs on a cluster and on network devices
   prove-all DEB [--only PROOF,...] [--at-once N]
                                 what a release must pass: every proof below, in each variant that lab/catalog.ts lists
 ${Object.entries(proofCatalog)

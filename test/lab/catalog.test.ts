@@ -30,9 +30,9 @@ test('a release also runs the emulated machine, fault and handover proofs', () =
 });
 
 test('a release runs every proof that a change runs', () => {
-  assert.equal(changeRuns.length, 3);
+  assert.equal(changeRuns.length, 2);
   assert.deepEqual(
-    changeRuns.map(commandOf).filter((command) => !releaseCommands.includes(command.replace(/ --only .*/, ''))),
+    changeRuns.map(commandOf).filter((command) => !releaseCommands.includes(command)),
     [],
   );
 });

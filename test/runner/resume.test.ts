@@ -46,6 +46,7 @@ function createCheckout(t: TestContext) {
     'test/plain.mjs',
     'test/runner',
     'test/tools/tool-cli.ts',
+    'test/tools/work-shares.ts',
   ])
     cpSync(join(root, path), join(cwd, path), { recursive: true, filter: (source) => !source.endsWith('.test.ts') });
   symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
@@ -89,6 +90,13 @@ test('test all starts again after an uncommitted change, and test never skips an
   assert.deepEqual(start({ TIER: '' }).result, { passed: true, ran: ['a', 'b', 'lint', 'package', 'types'] });
   write('notes', 'new');
   assert.deepEqual(start().result, { passed: true, ran: allParts });
+});
+
+test('only test all runs the checks of the tools', (t) => {
+  const { start, write } = createCheckout(t);
+  write('test/tools/explore.test.ts', testFile('explore'));
+  assert.deepEqual(start({ TIER: '' }).result, { passed: true, ran: ['a', 'b', 'lint', 'package', 'types'] });
+  assert.ok(start().result.ran.includes('explore'));
 });
 
 test('a part does not pass if a file changes while it runs', (t) => {

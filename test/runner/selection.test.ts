@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mergeDurations } from './durations.ts';
-import { balanceGroups, findStaleDurations, isInQuickTier, isWithinPath, type TestFile } from './selection.ts';
+import { mergeDurations, readTestFiles } from './durations.ts';
+import {
+  balanceGroups,
+  countShortGroups,
+  findStaleDurations,
+  isInQuickTier,
+  isWithinPath,
+  releaseOnlyPaths,
+  type TestFile,
+} from './selection.ts';
 
 const file = (path: string, seconds?: number, source = ''): TestFile => ({ path, seconds, source });
 
@@ -25,6 +33,14 @@ test('the quick tier has a file that uses only the small sites', () => {
   assert.equal(isInQuickTier(file('new', undefined, 'for (const name of smallSiteNames)')), true);
 });
 
+test('each file that only a release runs exists, and is not in the quick tier', () => {
+  const slow = readTestFiles().flatMap((one) => (isInQuickTier(one) ? [] : one.path));
+  assert.deepEqual(
+    releaseOnlyPaths.filter((path) => !slow.includes(path)),
+    [],
+  );
+});
+
 test('a filter selects a file or a whole folder', () => {
   const filters = ['test/web/login.test.ts', 'test/web', 'test', 'test/we', 'test/web/login'];
   assert.deepEqual(
@@ -42,7 +58,7 @@ test('balances the groups by duration, and gives each a share of the golden logs
 });
 
 test('makes more groups than cores for a long run, and no empty group for a short one', () => {
-  assert.deepEqual(balanceGroups([file('a', 500), file('b', 400), file('c', 300), file('d', 200)], 2), [['a'], ['b'], ['c'], ['d']]);
+  assert.equal(countShortGroups([file('a', 500), file('b', 400), file('c', 300), file('d', 200)], 2), 6);
   assert.deepEqual(balanceGroups([file('a', 0)], 8), [['a']]);
 });
 

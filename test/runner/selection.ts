@@ -14,13 +14,24 @@ export const goldenLogsPath = 'test/golden/golden.test.ts';
 /** These files are in the quick tier however long they take. */
 const alwaysQuickPaths = [goldenLogsPath, 'test/lab/application-verdicts.test.ts'];
 
+/** Only `./build.sh test all` runs these checks of our own tools and broad samples. No regression test belongs in them. */
+export const releaseOnlyPaths: readonly string[] = [
+  'test/bench/bench.test.ts',
+  'test/planted-bugs/planted.test.ts',
+  'test/runner/resume.test.ts',
+  'test/seed-generators/fixed-seeds.test.ts',
+  'test/sim/runtime/replay-cache.test.ts',
+  'test/tools/explore.test.ts',
+  'test/year/weeks.test.ts',
+];
+
 /** The quick tier leaves out the files that are recorded with a longer duration. */
 const maxQuickSeconds = 2;
 
 const assumedSeconds = 0.5;
 const maxUnrecordedFiles = 20;
 
-/** Each process loads proxroll again. But an interrupted `./build.sh test all` repeats a whole group, so none should run for long. */
+/** An interrupted `./build.sh test all` repeats a whole group, so none of its groups should run for long. */
 const maxGroupSeconds = 300;
 
 /** Matches the source of a test file that starts a browser or an sshd, or uses the site with 16 nodes. */
@@ -33,10 +44,11 @@ export function isInQuickTier({ path, source, seconds = assumedSeconds }: TestFi
 /**
  * Returns the reasons to record the durations again. A file's time is compared with the others', so a slow machine gives no reason.
  *
- * @param measured The seconds of each file in a run of all of them.
+ * @param measured The seconds of each file in a run of a full tier.
  */
 export function findStaleDurations(files: readonly TestFile[], measured: Readonly<Record<string, number>>): readonly string[] {
-  const sum = (getSeconds: (file: TestFile) => number | undefined) => files.reduce((total, file) => total + (getSeconds(file) ?? 0), 0);
+  const ran = files.filter(({ path }) => path in measured);
+  const sum = (read: (file: TestFile) => number | undefined) => ran.reduce((total, file) => total + (read(file) ?? 0), 0);
   const slowdown = Math.max(1, sum(({ path }) => measured[path]) / sum(({ seconds }) => seconds));
   const unrecorded = files.filter(({ seconds }) => seconds === undefined);
   const tooSlow = files.filter(
@@ -53,17 +65,24 @@ export function isWithinPath({ path }: TestFile, filter: string): boolean {
   return path === filter || path.startsWith(`${filter}/`);
 }
 
+function getSeconds({ seconds }: TestFile): number {
+  return Math.max(seconds ?? assumedSeconds, 0.01);
+}
+
+/** Returns a multiple of `processes` that makes each group short enough to be repeated. */
+export function countShortGroups(files: readonly TestFile[], processes: number): number {
+  const totalSeconds = files.reduce((sum, file) => sum + getSeconds(file), 0);
+  return processes * Math.ceil(totalSeconds / (processes * maxGroupSeconds));
+}
+
 /**
  * Deals the files into groups of similar duration, the longest file first.
  *
  * @returns the paths for each process. The golden logs come first, so that the time to load and optimize proxroll is not recorded for
  * a short file.
  */
-export function balanceGroups(files: readonly TestFile[], cores: number): readonly (readonly string[])[] {
-  const getSeconds = ({ seconds }: TestFile): number => Math.max(seconds ?? assumedSeconds, 0.01);
-  const totalSeconds = files.reduce((sum, file) => sum + getSeconds(file), 0);
-  const length = cores * Math.ceil(totalSeconds / (cores * maxGroupSeconds));
-  const groups = Array.from({ length }, () => ({ seconds: 0, paths: [] as string[] }));
+export function balanceGroups(files: readonly TestFile[], count: number): readonly (readonly string[])[] {
+  const groups = Array.from({ length: count }, () => ({ seconds: 0, paths: [] as string[] }));
   const shared = files.filter(({ path }) => path === goldenLogsPath);
   for (const file of files.filter((other) => !shared.includes(other)).sort((a, b) => getSeconds(b) - getSeconds(a))) {
     const shortest = groups.reduce((best, group) => (group.seconds < best.seconds ? group : best));

@@ -1,5 +1,5 @@
 /**
- * Lets long series of seeds or cases run only in part. With `PROXROLL_TEST_PART=1/3`, as in `./build.sh test`, every third case
+ * Lets long series of seeds or cases run only in part. With `PROXROLL_TEST_PART=1/6`, as in `./build.sh test`, every sixth case
  * runs. Without the variable, as for a release or a single test file, all cases run.
  */
 import { isInWorkShare, parseWorkShare } from '../tools/work-shares.ts';

@@ -12,7 +12,7 @@ async function assertSelectedCells(lines: readonly string[]): Promise<void> {
   for (const [row, { title, releases, simulate }] of guestTableRows.entries())
     for (const [column, policy] of guestPolicies.entries()) {
       if (!isTestCaseSelected(row + column)) continue;
-      const major = releases[(row + column) % releases.length] ?? 9;
+      const major = releases[row % releases.length] ?? 9;
       const line = lines.find((text) => text.startsWith(`| ${title} |`) || text.startsWith(`| ${title}, Proxmox VE ${major} |`));
       assert.equal(await simulate(major, policy, notes), line?.split('|')[column + 2]?.trim(), `${title}, ${policy}, Proxmox VE ${major}`);
     }

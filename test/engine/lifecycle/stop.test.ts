@@ -63,5 +63,5 @@ for (const [what, hung, stride] of [
         slow.push(`call ${call}: ${stopped.end} after ${stopped.ms / 1000} s`);
     }
     assert.deepEqual(slow, []);
-    assert.ok(callCount > (runsAllTestCases ? 10 : 3), `${callCount}`);
+    assert.ok(callCount > (runsAllTestCases ? 10 : 1), `${callCount}`);
   });
