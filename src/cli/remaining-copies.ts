@@ -8,6 +8,7 @@ import type { MachineRecord } from '../model/records/machine-record.ts';
 import { getGuestCliTool } from '../model/guests/guest.ts';
 import { pluralize } from '../model/text/format.ts';
 import { formatTitledBlock, wrapAdvice } from '../report/terminal/text-layout.ts';
+import { posixQuote } from '../model/text/posix-quote.ts';
 
 export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
   const recorded = (await actions.readMachineRecords()).filter(({ copies = [] }) => copies.length > 0);
@@ -34,7 +35,7 @@ function listSnapshotRemovals(record: MachineRecord): readonly string[] {
   return copies.flatMap(({ name, backup, state, isReleased }) =>
     name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : `${isReleased === true ? record.title : describeGuest(record)}${describeOnlyCopyRisk(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
+      : `${isReleased === true ? record.title : describeGuest(record)}${describeOnlyCopyRisk(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`,
   );
 }
 

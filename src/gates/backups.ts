@@ -6,6 +6,7 @@ import type { BackupAttempt, BackupListing, StoredBackup, GuestCreationOrRemoval
 import { formatUnlockCommand, mayGuestBeRunning, type GuestFacts } from '../model/guests/guest.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { ClusterState, StorageFacts } from '../model/cluster/cluster-state.ts';
+import { posixQuote } from '../model/text/posix-quote.ts';
 
 export type BackupVerdict =
   /** The guest has a recent backup, or needs none because it does not run. */
@@ -88,7 +89,7 @@ export function formatBackupAdvice(
   const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
     const storage = chooseBackupStorage(node, valueOrDefault(storages, []), repaired);
     const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
-    const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${storage ?? 'STORAGE'}`;
+    const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${posixQuote(storage ?? 'STORAGE')}`;
     return storage === undefined ? `${command}, after giving ${node} a storage for backups` : command;
   });
   if (verdict === 'missing') return commands.join('; ');

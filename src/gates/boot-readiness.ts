@@ -3,6 +3,7 @@ import { formatList } from '../model/text/format.ts';
 import { listKernelsWithHeaders, type DkmsFacts } from '../model/cluster/boot.ts';
 import type { Finding } from '../model/run/finding.ts';
 import type { BootLoader, BootPartition, HostFacts } from '../model/cluster/node.ts';
+import { posixQuote, posixQuoteAll } from '../model/text/posix-quote.ts';
 
 export interface BootReadinessInput {
   readonly node: string;
@@ -150,13 +151,13 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     if (isInstalledFor(name, next) || !(isInUse || isAvailableNow)) return [];
     const usage = isInUse ? `${name} is in use` : `${name} is not loaded now`;
     const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${getHeaderPackage(next)} is not installed`;
-    const install = `apt install ${[...getSeriesHeaderPackage(next), getHeaderPackage(next)].join(' ')}`;
-    const build = `dkms install --force ${name}/${version} -k ${next} && update-initramfs -u -k ${next}`;
+    const install = `apt install ${posixQuoteAll([...getSeriesHeaderPackage(next), getHeaderPackage(next)])}`;
+    const build = `dkms install --force ${posixQuote(`${name}/${version}`)} -k ${posixQuote(next)} && update-initramfs -u -k ${posixQuote(next)}`;
     const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
     // A next kernel that is installed but not the default was selected for a one-time trial boot. Resuming the run would select that kernel
     // again, so the user must cancel the run before pinning the old one.
     const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
-    const pinCommand = `proxmox-boot-tool kernel pin ${running} && proxmox-boot-tool refresh`;
+    const pinCommand = `proxmox-boot-tool kernel pin ${posixQuote(running)} && proxmox-boot-tool refresh`;
     const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}${pinCommand}`;
     return [
       {
@@ -166,7 +167,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
         severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
         headline: `${node} would boot kernel ${next} without the DKMS module ${name}`,
         evidence: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
-        advice: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${name}/${version} --all`,
+        advice: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${posixQuote(`${name}/${version}`)} --all`,
         // A missing ZFS module gets no key, so `--accept` cannot override it: without the module, the node could not import its pools.
         ...(name === 'zfs' ? {} : { key: { kind: 'dkms', names: [`${name}@${next}`] } }),
       },

@@ -19,6 +19,7 @@ import type { QueryResult } from '../model/query-result.ts';
 import type { Finding } from '../model/run/finding.ts';
 import { formatList, formatShortList, pluralize } from '../model/text/format.ts';
 import { listCephRedundancyProblems, type CephProblem, type CephWork } from './ceph-redundancy.ts';
+import { posixQuote } from '../model/text/posix-quote.ts';
 
 export interface CephJudgementRequest {
   readonly ceph: QueryResult<CephFacts>;
@@ -313,7 +314,7 @@ function listForeignFlags(
   const clusterWide = flags.map((flag) => ({
     flag,
     label: flag,
-    unsetCommand: `ceph osd unset ${flag.startsWith('pause') ? 'pause' : flag}`,
+    unsetCommand: `ceph osd unset ${posixQuote(flag.startsWith('pause') ? 'pause' : flag)}`,
     isAccepted: acceptedCodes.includes('OSDMAP_FLAGS'),
   }));
   const onGroups = Object.entries(groupFlags).flatMap(([target, set]) =>
@@ -322,7 +323,7 @@ function listForeignFlags(
       .map((flag) => ({
         flag,
         label: `${flag} on ${target}`,
-        unsetCommand: `ceph osd unset-group ${flag} ${target}`,
+        unsetCommand: `ceph osd unset-group ${posixQuote(flag)} ${posixQuote(target)}`,
         isAccepted: acceptedCodes.includes('OSD_FLAGS'),
       })),
   );

@@ -1,5 +1,6 @@
 /** Decides whether systemd may be set up to execute this copy of proxroll, and the Node.js that runs it, as root. */
 import type { ExecutableLocation, InstallationFacts, PathPermissions } from '../model/installation/installation-facts.ts';
+import { posixQuote } from '../model/text/posix-quote.ts';
 
 export interface InstallationRefusal {
   readonly headline: string;
@@ -27,7 +28,7 @@ export function findServiceInstallRefusal(facts: InstallationFacts): Installatio
       evidence: '',
       advice: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
     };
-  const useSystemNodeJs = `install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node ${facts.program.path} service install`;
+  const useSystemNodeJs = `install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node ${posixQuote(facts.program.path)} service install`;
   return findLocationRefusal('proxroll', facts.program, reinstallProgram) ?? findLocationRefusal('Node.js', facts.nodeJs, useSystemNodeJs);
 }
 
@@ -55,7 +56,7 @@ function findLocationRefusal(name: string, location: ExecutableLocation, reinsta
   return {
     headline: `the unprivileged user of the web UI could not read ${name}`,
     evidence: formatPermissions(unreadable),
-    advice: `run: chmod -R o+rX ${unreadable.path} if that path holds nothing private, and repeat the command`,
+    advice: `run: chmod -R o+rX ${posixQuote(unreadable.path)} if that path holds nothing private, and repeat the command`,
   };
 }
 

@@ -12,6 +12,7 @@ import { HttpRequestError, type HttpClient } from '../../ports/http.ts';
 import { resolveHostnameQuery } from '../../stages/pve/clients/boot/next-boot.ts';
 import type { WebUiStatus } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
 
 /** The web UI gets this long to respond, because its first start can be slow while the program is read from disk. */
 const pageStartTimeoutMs = 60_000;
@@ -68,7 +69,7 @@ async function suggestFirewallRule(localShell: HostShell): Promise<string | unde
   const source = valueOrDefault(hasManagementSet, false)
     ? '+management'
     : valueOrDefault(await tryQuery(localShell, firewallLocalNetworkQuery), 'YOUR_NETWORK');
-  return `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --source ${source} --proto tcp --dport ${webUiPort} --enable 1`;
+  return `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --source ${posixQuote(source)} --proto tcp --dport ${webUiPort} --enable 1`;
 }
 
 async function resolveProxmoxUrl(localShell: HostShell, configuredUrl: string): Promise<string> {

@@ -1,6 +1,7 @@
 /** Describes LVM thin pools, and decides which of them must not take more data although they have free space. */
 import type { QueryResult } from '../query-result.ts';
 import { mib } from '../text/format.ts';
+import { posixQuote } from '../text/posix-quote.ts';
 
 /** The usage of an LVM thin pool. */
 export interface ThinPoolUsage {
@@ -30,7 +31,7 @@ export function findThinPoolProblem(
   if (metadataPercent >= maxMetadataPercent)
     return {
       why: `the metadata of ${pool} is ${Math.floor(metadataPercent)} % full`,
-      remedy: `on ${node}: lvextend --poolmetadatasize +1G ${name}`,
+      remedy: `on ${node}: lvextend --poolmetadatasize +1G ${posixQuote(name)}`,
     };
   return health === '' ? undefined : { why: `LVM reports ${pool} as ${health}`, remedy: `repair the pool on ${node}; see man lvmthin` };
 }
@@ -67,7 +68,7 @@ export function findThinThresholdExcess(
   if (metadataPercent < maxPercent && metadataPercent <= thresholdPercent) return undefined;
   return {
     why: `the metadata of ${pool} is too full for LVM to create a volume`,
-    remedy: `on ${node}: lvextend --poolmetadatasize +1G ${name}`,
+    remedy: `on ${node}: lvextend --poolmetadatasize +1G ${posixQuote(name)}`,
   };
 }
 

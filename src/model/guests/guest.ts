@@ -1,6 +1,7 @@
 /** Types and functions for a single guest, which is a VM (`qemu`) or a container (`lxc`). */
 import type { BackupServerTask } from '../cluster/task.ts';
 import { mapQueryResult, type QueryResult } from '../query-result.ts';
+import { posixQuote } from '../text/posix-quote.ts';
 
 export type GuestKind = 'qemu' | 'lxc';
 
@@ -223,7 +224,7 @@ export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string
  * guest (see `man ha-manager`).
  */
 export function formatClearHaErrorHint(sid: string): string {
-  return `ha-manager set ${sid} --state disabled (this stops the guest), and once the error has cleared: ha-manager set ${sid} --state started`;
+  return `ha-manager set ${posixQuote(sid)} --state disabled (this stops the guest), and once the error has cleared: ha-manager set ${posixQuote(sid)} --state started`;
 }
 
 /** Returns true if the guest's status is known and it is not stopped. A paused guest counts as running. */

@@ -9,6 +9,7 @@ import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaDrainTargets } from './ha-rules.ts';
 import { listUnavoidableHaTargets } from './ha-version-targets.ts';
+import { posixQuote } from '../text/posix-quote.ts';
 
 /** Explains why the releases of the two nodes forbid moving any guest from `source` to `target`, whether it is running or not. */
 export function findReleaseObstacles(source: NodeFacts, target: NodeFacts): readonly string[] {
@@ -119,6 +120,6 @@ export function describeStayOnNewerRelease(node: string, home: string, cluster: 
 export function formatHaIgnoreCommands(guests: readonly GuestFacts[]): string {
   const sids = guests.map(getHaServiceId);
   return sids.length === 1
-    ? `ha-manager set ${sids.join('')} --state ignored`
+    ? `ha-manager set ${posixQuote(sids.join(''))} --state ignored`
     : `for sid in ${sids.join(' ')}; do ha-manager set $sid --state ignored; done`;
 }

@@ -38,11 +38,14 @@ export type ClusterMember = Pick<NodeFacts, 'name' | 'nodeId' | 'online' | 'addr
 
 export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
 
+/** Advice puts the names of nodes into commands without quoting them. */
+const memberNameSchema = z.string().regex(/^\w[\w.-]*$/);
+
 const membersSchema = z.object({
-  nodename: z.string().min(1),
+  nodename: memberNameSchema,
   cluster: optionalJsonField(z.object({ name: lenientStringSchema, version: lenientNumberSchema, quorate: lenientBooleanSchema })),
   nodelist: optionalJsonField(
-    z.record(z.string(), z.object({ id: lenientNumberSchema, online: lenientBooleanSchema, ip: optionalJsonField(z.string()) })),
+    z.record(memberNameSchema, z.object({ id: lenientNumberSchema, online: lenientBooleanSchema, ip: optionalJsonField(z.string()) })),
   ),
 });
 

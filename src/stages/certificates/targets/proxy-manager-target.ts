@@ -20,6 +20,7 @@ import { parseCertificateChain, certificateNameCovers, findKeyPairProblem } from
 import { resolveHostAddress } from './file-target.ts';
 import { resolveCertificateHost, getLocalNodeShell, type CertificateHostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 /** New keys are kept in this folder on the local node until they are uploaded. */
 const stagingFolder = '/var/lib/proxroll/certificates';
@@ -159,7 +160,7 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   if (tested.exitCode !== 0)
     throw new CertificateTargetError(
       `the nginx configuration test failed: ${summarizeCommandOutput(tested)}`,
-      `fix the configuration, then test it: docker exec ${container} nginx -t`,
+      `fix the configuration, then test it: docker exec ${posixQuote(container)} nginx -t`,
     );
   const reloaded = await hostShell.shell.run(
     hostShell.host,
@@ -168,7 +169,7 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   if (reloaded.exitCode !== 0)
     throw new CertificateTargetError(
       `nginx failed to reload: ${summarizeCommandOutput(reloaded)}`,
-      `check the container log: docker logs ${container}`,
+      `check the container log: docker logs ${posixQuote(container)}`,
     );
 }
 

@@ -10,6 +10,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import { getListRecordedBeforePatching, defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 
 interface PendingModules {
   /** The OpenMediaVault modules whose settings the upgrade changed. */
@@ -63,7 +64,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
         throw new PauseError('upgrade.incomplete', {
           headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
           evidence: job.cause,
-          advice: (retry) => `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: ${retry}`,
+          advice: (retry) => `on ${step.node}: omv-salt deploy run ${posixQuoteAll(ours)}; then: ${retry}`,
         });
       if (ours.length > 0)
         return { yes: false, evidence: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };

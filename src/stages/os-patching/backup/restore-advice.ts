@@ -11,7 +11,7 @@ import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { buildRestoreOptions, mountOptionsQuery } from '../clients/container-mounts.ts';
 import { describeCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
-import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
+import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { listHeldCopies } from '../../../model/records/held-copies.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
@@ -58,8 +58,8 @@ async function describeRestores(
     // Without `--storage`, each disk of a VM returns to its own storage.
     const restore =
       ref.kind === 'lxc'
-        ? `pct restore NEW_VMID ${volume} ${await formatContainerTargets(guest, context)}`
-        : `qmrestore ${volume} NEW_VMID`;
+        ? `pct restore NEW_VMID ${posixQuote(volume)} ${await formatContainerTargets(guest, context)}`
+        : `qmrestore ${posixQuote(volume)} NEW_VMID`;
     const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
     const found = valueOrDefault(listed, []).find((other) => other.volume === volume);
     const kept = { code: 'copy.kept', copy: volume } as const;
@@ -96,8 +96,8 @@ async function formatContainerTargets(guest: GuestFacts | undefined, context: Ru
   if (guest?.config.known !== true) return '--storage STORAGE';
   const volumes = guest.config.value.volumes.filter(({ key }) => !key.startsWith('unused'));
   const rootStorage = volumes.find(({ key }) => key === 'rootfs')?.storage ?? 'STORAGE';
-  if (volumes.every(({ storage = rootStorage }) => storage === rootStorage)) return `--storage ${rootStorage}`;
+  if (volumes.every(({ storage = rootStorage }) => storage === rootStorage)) return `--storage ${posixQuote(rootStorage)}`;
   const options = await tryQuery(getLocalShell(context), mountOptionsQuery(guest.node, guest.vmid));
   const words = options.known ? buildRestoreOptions(volumes, options.value) : undefined;
-  return `--storage ${rootStorage}${words === undefined ? '; that puts all of its volumes on this storage' : ` ${posixQuoteAll(words)}`}`;
+  return `--storage ${posixQuote(rootStorage)}${words === undefined ? '; that puts all of its volumes on this storage' : ` ${posixQuoteAll(words)}`}`;
 }

@@ -5,6 +5,7 @@ import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 const notesPrefix = 'before the updates of proxroll run ';
 /** Release 0.6.0 wrote no suffix and set no protection. */
@@ -83,7 +84,7 @@ export function unprotectBackupCommand(node: string, volume: string): ShellComma
 }
 
 export function formatBackupRemoval(node: string, volume: string): string {
-  return `pvesh set ${getVolumePath(node, volume)} --protected 0; pvesm free ${volume}`;
+  return `pvesh set ${posixQuote(getVolumePath(node, volume))} --protected 0; pvesm free ${posixQuote(volume)}`;
 }
 
 /** Proxmox VE refuses to delete a protected backup. */

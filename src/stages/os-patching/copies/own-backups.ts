@@ -17,6 +17,7 @@ import {
   unprotectBackupCommand,
 } from '../clients/vzdump.ts';
 import type { CopyTracker } from './copy-tracker.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 /** A guest's backups on one storage, as one node lists them. */
 export interface ListedBackups {
@@ -103,7 +104,7 @@ export async function protectOwnBackups(tracker: CopyTracker, { hostShell, stora
     else
       await tracker.record(copy, 'unprotected', {
         what: `could not be protected, so it counts in your retention: ${toSingleLine(error.message, 300)}`,
-        remedy: `check max-protected-backups of storage ${storage}, or delete it on ${hostShell.host.name}: pvesm free ${listed.volume}`,
+        remedy: `check max-protected-backups of storage ${storage}, or delete it on ${hostShell.host.name}: pvesm free ${posixQuote(listed.volume)}`,
       });
   }
 }

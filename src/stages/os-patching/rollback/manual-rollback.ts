@@ -10,6 +10,7 @@ import { formatShortList } from '../../../model/text/format.ts';
 import { formatDeleteSnapshotCommand } from './snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 import { readZfsSnapshotsWithHolds } from './zfs-volumes.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 export interface ManualRollbackFacts {
   readonly storages?: RollbackStorageVerdict;
@@ -54,10 +55,14 @@ export function listRollbackPreparations(
   { zfs = [] }: ManualRollbackFacts,
 ): readonly string[] {
   const blockers = listRollbackBlockers(zfs, snapshot);
-  const releases = blockers.flatMap((newer) => newer.holds?.map((tag) => `zfs release ${tag} ${formatZfsSnapshot(newer)}`) ?? []);
+  const releases = blockers.flatMap(
+    (newer) => newer.holds?.map((tag) => `zfs release ${posixQuote(tag)} ${posixQuote(formatZfsSnapshot(newer))}`) ?? [],
+  );
   const deletions = new Set(blockers.flatMap(({ isInConfig, name }) => (isInConfig ? formatDeleteSnapshotCommand(guest, name) : [])));
   if (!hasExternalSnapshots(zfs)) return [...releases, ...deletions];
-  const rollbacks = zfs.filter((one) => isZfsSnapshotNamed(one, snapshot)).map((one) => `zfs rollback -r ${formatZfsSnapshot(one)}`);
+  const rollbacks = zfs
+    .filter((one) => isZfsSnapshotNamed(one, snapshot))
+    .map((one) => `zfs rollback -r ${posixQuote(formatZfsSnapshot(one))}`);
   return [...releases, ...deletions, `${getGuestCliTool(guest.kind)} stop ${guest.vmid}`, ...rollbacks];
 }
 

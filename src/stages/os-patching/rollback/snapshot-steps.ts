@@ -35,6 +35,7 @@ import { CopyTracker } from '../copies/copy-tracker.ts';
 import { identifySnapshots } from '../copies/own-snapshots.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 import { keepSnapshotForTpm } from './tpm-snapshot.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
@@ -42,7 +43,7 @@ async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndStat
 }
 
 export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobTargetAndState['guest'], name: string): string {
-  return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${name}`;
+  return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${posixQuote(name)}`;
 }
 
 const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the cluster' } as const;

@@ -27,6 +27,7 @@ import {
   buildEnabledGuestAgentOption,
 } from '../clients/guest-agent.ts';
 import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {
   await context.record({
@@ -86,7 +87,7 @@ export const enableGuestAgentHandler = defineMachineStep(
         await continueWithoutAgent(
           step,
           error.message,
-          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${buildEnabledGuestAgentOption(option)}`,
+          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${posixQuote(buildEnabledGuestAgentOption(option))}`,
           context,
         );
       }

@@ -7,6 +7,7 @@ import { formatRollbackCommand } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
 import type { FindingWithoutCheckName, PreflightContext } from './check-context.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 type Findings = readonly FindingWithoutCheckName[];
 
@@ -61,7 +62,7 @@ export function describeStrandedGuests(node: string, { cluster, config }: Prefli
 
 /** The node has to get back into the cluster first. A pin for one boot leaves the lasting pin to the rollback, which lifts it again later. */
 export function describeRollbackWithoutQuorum(node: string, previousKernel: string): FindingWithoutCheckName {
-  const boot = `on ${node}: proxmox-boot-tool kernel pin ${previousKernel} --next-boot && proxmox-boot-tool refresh; then reboot ${node} (this stops its guests)`;
+  const boot = `on ${node}: proxmox-boot-tool kernel pin ${posixQuote(previousKernel)} --next-boot && proxmox-boot-tool refresh; then reboot ${node} (this stops its guests)`;
   return {
     severity: 'blocker',
     subject: node,

@@ -5,6 +5,7 @@
 import { type GuestFacts, formatGuestTitle, isKnownToBeRunning, getHaServiceId, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../model/cluster/cluster-state.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 export function listHaServices({ ha }: Pick<ClusterState, 'ha'>): readonly HaServiceFacts[] {
   return ha.known && ha.value.kind === 'used' ? ha.value.services : [];
@@ -62,7 +63,9 @@ export function listNewHaErrors(cluster: ClusterState): readonly HaServiceFacts[
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
   const services = listNewHaErrors(cluster);
   if (services.length === 0) return undefined;
-  const resets = services.map(({ sid }) => `ha-manager set ${sid} --state disabled, and ha-manager set ${sid} --state started`);
+  const resets = services.map(
+    ({ sid }) => `ha-manager set ${posixQuote(sid)} --state disabled, and ha-manager set ${posixQuote(sid)} --state started`,
+  );
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     evidence: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,

@@ -10,6 +10,7 @@ import type { FactsBeforeReboot, InterfaceAtNextBoot, NodeReleaseFacts } from '.
 import { isKernelOfOldRelease } from './phase.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { enterpriseSourcesPath } from './steps.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 type UpgradedNode = Pick<NodeReleaseFacts, 'kernel' | 'installed'>;
 
@@ -36,7 +37,7 @@ function checkNextKernel({ kernel, installed }: UpgradedNode): readonly ReleaseP
       severity: 'blocker',
       headline: `kernel ${newest} cannot boot`,
       evidence: `/boot/vmlinuz-${newest} or /boot/initrd.img-${newest} is missing`,
-      advice: `check the free space in /boot, then: update-initramfs -c -k ${newest} && update-grub`,
+      advice: `check the free space in /boot, then: update-initramfs -c -k ${posixQuote(newest)} && update-grub`,
     },
   ];
 }

@@ -12,6 +12,7 @@ import { osdMapQuery, osdTreeQuery, setCephNoout, type CephOsdMap } from '../cli
 import { waitUntil, type PendingPoll, type PollResult } from '../../../engine/steps/wait.ts';
 import { findUnhealthyNode } from './wait-for-checks.ts';
 import { getPurpose } from '../../../model/run/run-spec.ts';
+import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 
 type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
 
@@ -70,7 +71,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     const change = findNooutChange(node, context);
     if (change === undefined) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
     if (await confirmNooutUnset(change, context)) return { yes: true };
-    const advice = `ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`;
+    const advice = `ceph osd unset-group noout ${posixQuoteAll(listNooutTargets(change))}`;
     return { yes: false, evidence: `noout is still set for ${node}`, advice };
   },
   pollMs: 2000,

@@ -18,6 +18,7 @@ import { cephUnitStatesQuery, controlCephUnits, getCephUnitName, type CephUnitSt
 import { setNooutForRestart, unsetNooutAfterRestart } from './ceph-noout.ts';
 import { buildCephWaitResult, checkCephRecovery } from './ceph-recovery.ts';
 import { waitForHealthyCeph } from './wait-for-checks.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 /**
  * Ceph must be healthy at two checks that are this far apart. Its report on placement groups lags by up to 7 s (measured), so the first
@@ -151,7 +152,7 @@ function findPendingUnit(node: string, units: readonly InspectedUnit[]): StepPro
   const unit = units.find(isStopped) ?? units.find(({ state, isOutdated }) => isOutdated || state !== 'active');
   if (unit === undefined) return undefined;
   const name = formatCephDaemon(unit.daemon);
-  const advice = `on ${node}, check: journalctl -u ${getCephUnitName(unit.daemon)}`;
+  const advice = `on ${node}, check: journalctl -u ${posixQuote(getCephUnitName(unit.daemon))}`;
   if (isStopped(unit)) return { yes: false, evidence: `${name} is not running`, advice, again: true, afterMs: confirmationDelayMs };
   // If the unit is still active with its old process, systemd has not received the restart request.
   if (unit.state === 'active')

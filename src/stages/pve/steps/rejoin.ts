@@ -44,6 +44,7 @@ import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts
 import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
 import { resolveKernelLog } from '../discovery/kernel-log.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
 
@@ -146,7 +147,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     return answer;
   }
   for (const storage of clusterView.unreachableStorages) {
-    const advice = `if the storage server should be online, check it with: pvesm status --storage ${storage}`;
+    const advice = `if the storage server should be online, check it with: pvesm status --storage ${posixQuote(storage)}`;
     await context.record({
       type: 'warned',
       subject: step.node,

@@ -21,6 +21,7 @@ import { checkUnknownHaOptions } from './ha-options.ts';
 import { isToleratedOfflineNode } from './offline-nodes.ts';
 import { findInterventionNode } from '../../../../model/run/purpose.ts';
 import { findNodeRollback, getPurpose } from '../../../../model/run/run-spec.ts';
+import { posixQuote } from '../../../../model/text/posix-quote.ts';
 
 /** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
@@ -107,7 +108,7 @@ function checkHaNode(
     if (node.maintenanceRequested && node.state === 'maintenance' && !mayDisplaceGuests(context)) return [];
     // An LRM that the run keeps from starting cannot report that the maintenance has ended.
     if (!node.maintenanceRequested && isLrmBlocked(name, scope.temporaryChanges ?? [])) return [];
-    const next = `when the maintenance is finished: ha-manager crm-command node-maintenance disable ${name}`;
+    const next = `when the maintenance is finished: ha-manager crm-command node-maintenance disable ${posixQuote(name)}`;
     return toBlocker(
       `${name} is in HA maintenance mode, which this run did not enable`,
       `HA state: ${node.state}, LRM mode: ${node.lrmMode}`,
@@ -196,7 +197,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   if (['migrate', 'relocate'].includes(state) && ha.nodes[node]?.lrmMode === 'restart')
     return toBlocker(
       `the move of ${sid} and the restart of pve-ha-lrm on ${node} may be waiting for each other`,
-      `if ${node} has no migration task, cancel the move: ha-manager set ${sid} --state ignored; once pve-ha-lrm has restarted: ha-manager set ${sid} --state ${service.requested}`,
+      `if ${node} has no migration task, cancel the move: ha-manager set ${posixQuote(sid)} --state ignored; once pve-ha-lrm has restarted: ha-manager set ${posixQuote(sid)} --state ${posixQuote(service.requested)}`,
     );
   if (transitionalStates.includes(state) || target !== undefined)
     return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows the service as started or stopped');

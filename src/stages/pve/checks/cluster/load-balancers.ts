@@ -1,6 +1,7 @@
 /** Checks that neither ProxLB nor the HA manager's own balancer moves guests during the run. */
 import { isHaRebalanceEnabled, withHaRebalanceDisabled } from '../../clients/ha-scheduler.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
+import { posixQuote } from '../../../../model/text/posix-quote.ts';
 
 export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
   [checkProxlbService(context), checkHaRebalancing(context)].flat();
@@ -9,7 +10,7 @@ export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
 function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingWithoutCheckName[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
   const evidence = `crs is ${crs} in datacenter.cfg`;
-  const disableCommand = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
+  const disableCommand = `pvesh set /cluster/options --crs ${posixQuote(withHaRebalanceDisabled(crs))}`;
   const toFinding = (
     severity: FindingWithoutCheckName['severity'],
     headline: string,
@@ -19,7 +20,7 @@ function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightCo
     return toFinding(
       'blocker',
       'automatic HA rebalancing is on and would move guests during the run',
-      `set deactivate_rebalance: true to disable it during the run, or disable it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${crs}`,
+      `set deactivate_rebalance: true to disable it during the run, or disable it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${posixQuote(crs)}`,
     );
   if (scope.when === 'before-node')
     return toFinding(

@@ -7,6 +7,7 @@ import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../.
 import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 import { findForeignDrainLock, formatOrphanedDrainAdvice } from '../../../../model/run/orphaned-drain.ts';
 import { isNodeExcluded, isRebootHeldBack, locateNodeSetting } from '../../../../config/node-settings.ts';
+import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
 
 /** Blocks a run outside the maintenance windows. */
 export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
@@ -70,7 +71,7 @@ export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun
       subject: node,
       headline: `another run has left systemd units on ${node}, and their jobs may still be running`,
       evidence: formatList(leftoverUnits),
-      advice: `check whether these units are still running on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
+      advice: `check whether these units are still running on ${node}: systemctl status ${posixQuoteAll(leftoverUnits)}; once they have finished: systemctl stop ${posixQuoteAll(leftoverUnits)}; systemctl reset-failed ${posixQuoteAll(leftoverUnits)}`,
     };
   });
 

@@ -5,6 +5,7 @@ import { getStorageIdFromPath, listRequiredHostPaths } from '../../../../model/g
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
+import { posixQuote } from '../../../../model/text/posix-quote.ts';
 
 /**
  * - `in-use`: a running guest on the node may have a volume on it. Stopping a guest that cannot write to its disk loses data.
@@ -35,7 +36,7 @@ export function formatStorageRemovalCommand({ node, storage }: StorageFacts, { c
     .filter((row) => row.storage === storage && (row.available || isOffline(row.node) || users.some((guest) => guest.node === row.node)))
     .map((row) => row.node);
   if (kept.includes(node)) return undefined;
-  return `pvesm set ${storage} ${kept.length === 0 ? '--disable 1' : `--nodes ${kept.join(',')}`}`;
+  return `pvesm set ${posixQuote(storage)} ${kept.length === 0 ? '--disable 1' : `--nodes ${posixQuote(kept.join(','))}`}`;
 }
 
 function mayHaveVolumeOn(storage: string, { config }: GuestFacts): boolean {

@@ -11,6 +11,7 @@ import { assessStorageNeed, formatStorageRemovalCommand } from './storage-need.t
 import { explainStorageOutage } from './storage-outage.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
+import { posixQuote } from '../../../../model/text/posix-quote.ts';
 
 /**
  * Reports every storage that is enabled on a node but unavailable there. That blocks the run only if a guest needs the storage. A storage
@@ -52,7 +53,7 @@ export const checkStorages: PreflightCheck = (context) => {
 };
 
 function formatNodeAdvice({ node, storage }: StorageFacts, removalCommand: string | undefined): string {
-  const repair = `on ${node}: pvesm status --storage ${storage}; make the storage available again`;
+  const repair = `on ${node}: pvesm status --storage ${posixQuote(storage)}; make the storage available again`;
   return removalCommand === undefined ? repair : `${repair}; or, if ${node} is not meant to have it: ${removalCommand}`;
 }
 
@@ -101,7 +102,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: `ZFS has repaired checksum errors in pool ${name} on ${node}`,
         evidence,
-        advice: `on ${node}, check the disk with smartctl and replace it if the errors recur; zpool clear ${name} resets the counters`,
+        advice: `on ${node}, check the disk with smartctl and replace it if the errors recur; zpool clear ${posixQuote(name)} resets the counters`,
       };
     case 'healing':
       return {
@@ -109,7 +110,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence,
-        advice: `wait for the resilver to finish; on ${node}: zpool status ${name}`,
+        advice: `wait for the resilver to finish; on ${node}: zpool status ${posixQuote(name)}`,
         passes: true,
       };
     case 'sick':
@@ -118,7 +119,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence: [evidence, status].filter((part) => part !== '').join('; '),
-        advice: `on ${node}: zpool status -v ${name}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, set nodes.${node}.patch: false`,
+        advice: `on ${node}: zpool status -v ${posixQuote(name)}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, set nodes.${node}.patch: false`,
       };
     default:
       return condition satisfies never;
