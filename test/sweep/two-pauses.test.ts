@@ -5,6 +5,7 @@ import { sweepFaults } from './faults.ts';
 import { formatScenarioEnding, formatSweepFailure, readSweepScenario, runWithFaultAt } from './scenarios.ts';
 
 const fault = sweepFaults.find(({ title }) => title === 'paused twice in an upgrade') ?? assert.fail('there is no such fault');
+/** These are for the power cut, the hold, the interrupted dpkg, and the failed service. */
 const nodePauses = ['paused (upgrade.incomplete)', 'paused (check.blocked)', 'paused (check.blocked)', 'paused (rejoin.deadline)'];
 const points: readonly (readonly [string, number, readonly string[]])[] = [
   ['settled-three-nodes', 0, nodePauses],

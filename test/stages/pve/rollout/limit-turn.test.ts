@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import type { NodeLimit } from '../../../../src/model/run/node-limit.ts';
-import { PauseError } from '../../../../src/model/run/pause.ts';
+import { PauseError, type PauseCode } from '../../../../src/model/run/pause.ts';
 import { undoRebootPreparation } from '../../../../src/stages/pve/rollout/limit-turn.ts';
 import { ChecksBlockedError, createBlockedPause } from '../../../../src/stages/pve/steps/blocked-pause.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
@@ -23,9 +23,11 @@ import { describeFailure, respondToFailure } from '../../../../src/stages/pve/ro
 import { decideFailureResponse } from '../../../../src/stages/pve/rollout/failure-response.ts';
 
 const db = { vmid: 102, kind: 'qemu', title: 'vm 102 (db)' } as const;
-const [stuck, hookFailed, unsafe, trialFailed] = (['drain.refused', 'hook.failed', 'reboot.unsafe', 'trial.failed'] as const).map(
-  (code) => new PauseError(code, { ...obstacle, advice: (retryCommand) => retryCommand }),
-);
+const buildPause = (code: PauseCode): PauseError => new PauseError(code, { ...obstacle, advice: (retryCommand) => retryCommand });
+const stuck = buildPause('drain.refused');
+const hookFailed = buildPause('hook.failed');
+const unsafe = buildPause('reboot.unsafe');
+const trialFailed = buildPause('trial.failed');
 const noMemory = createBlockedPause([buildBlocker('memory')]);
 const noSpace = createBlockedPause([buildBlocker('root-space')]);
 const upgraded = buildStepEvents('upgrade', 'done');
