@@ -79,7 +79,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
-      findApplicationRecipe(services, valueOrDefault(first.docker, []).length > 0),
+      findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0),
   };
 }
 

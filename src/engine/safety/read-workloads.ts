@@ -3,7 +3,15 @@
  * costs a second. Further ones are needed only for containers, supervisord, users' services, and services that have stopped.
  */
 import type { HostShell } from '../../clients/core/command.ts';
-import { ifInstalled, runQueries, runQueryList, type QueryResults } from '../../clients/core/query.ts';
+import {
+  ifInstalled,
+  optionalQuery,
+  parseQueryCommandResult,
+  runQueries,
+  runQueryList,
+  type Query,
+  type QueryResults,
+} from '../../clients/core/query.ts';
 import {
   containerFactsQuery,
   getContainerServiceName,
@@ -32,11 +40,16 @@ import { isSupervisedProgram, toSupervisedWorkload } from '../../model/health/su
 const unitPatterns = ['*.service', '*.target'];
 const maxUsers = 16;
 
+/** A refusal by the engine becomes the query's value, so that the query itself is unknown only if the engine has not answered. */
+function withRefusalAsValue<T>(query: Query<T>): Query<QueryResult<T>> {
+  return { ...query, parse: (result, host) => parseQueryCommandResult(query, result, host) };
+}
+
 export const workloadQueries = {
   units: unitFactsQuery(unitPatterns),
   triggers: activeTriggersQuery(),
-  docker: dockerContainersQuery,
-  podman: podmanContainersQuery,
+  docker: withRefusalAsValue(dockerContainersQuery),
+  podman: withRefusalAsValue(podmanContainersQuery),
   nowMs: machineTimeQuery,
   uptimeS: uptimeQuery,
 };
@@ -156,14 +169,20 @@ async function readContainers(
     // Podman has no daemon, so its containers start at boot only with this service.
     podman: findWorkload(services, { kind: 'service', name: 'podman-restart.service' })?.startMode === 'boot',
   };
-  const running = [...valueOrDefault(first.docker, []), ...valueOrDefault(first.podman, [])].map(getContainerServiceName);
+  const answers = combineQueryResults({ docker: first.docker, podman: first.podman });
+  // An engine that is slow or hangs may have containers, even if none of the services shows that.
+  if (!answers.known) return answers;
+  const running = [...valueOrDefault(answers.value.docker, []), ...valueOrDefault(answers.value.podman, [])].map(getContainerServiceName);
   const missing = expected.filter((name) => !running.includes(name));
   const read = async (engine: ContainerEngine): Promise<Workloads> => {
-    const listed = first[engine];
+    const listed = answers.value[engine];
     // An engine that is installed but turned off refuses every query.
     if (!listed.known) return isInUse[engine] || missing.length > 0 ? listed : knownValue([]);
     const names = [...listed.value, ...missing];
-    const [facts = knownValue([])] = await runQueryList(hostShell, names.length === 0 ? [] : [containerFactsQuery(engine, names)]);
+    const [facts = knownValue([])] = await runQueryList(
+      hostShell,
+      names.length === 0 ? [] : [optionalQuery(containerFactsQuery(engine, names))],
+    );
     // Without that service, each of Podman's containers usually has a unit of its own, which stands for it.
     if (engine === 'podman' && !isInUse.podman)
       return mapQueryResult(facts, (all) => all.map((one) => ({ ...one, startMode: 'on-demand' })));

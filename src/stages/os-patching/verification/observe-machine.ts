@@ -1,6 +1,6 @@
 /** Reads from inside a machine what is running, listening and mounted. */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { ifInstalled, runQueries, runQueryList, type QueryResults } from '../../../clients/core/query.ts';
+import { ifInstalled, optionalQuery, runQueries, runQueryList, type QueryResults } from '../../../clients/core/query.ts';
 import { listPortsOfService, listUnattributedPorts, systemdServiceByProcessQuery } from '../../../clients/linux/autostart.ts';
 import { repositoryHostsQuery, resolvesNameQuery } from '../../../clients/linux/name-resolution.ts';
 import {
@@ -32,6 +32,9 @@ export interface MachineObservation extends LookupResult {
 
 const healthQueries = {
   ...workloadQueries,
+  // An engine that hangs leaves the containers unknown. It must not make the machine, or its node, count as unresponsive.
+  docker: optionalQuery(workloadQueries.docker),
+  podman: optionalQuery(workloadQueries.podman),
   listeners: ifInstalled(listeningPortsQuery),
   plainListeners: ifInstalled(netstatListenersQuery),
   mounts: activeMountsAndSharesQuery,
