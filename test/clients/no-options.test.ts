@@ -75,6 +75,7 @@ import { everyClient } from './every-client.ts';
 import { offeredVersionsQuery } from '../../src/clients/apt/offered-versions.ts';
 import { downgradeTrialQuery } from '../../src/stages/pve/clients/downgrade.ts';
 import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machines.ts';
+import { imageNamesQuery, volumePathQuery } from '../../src/stages/os-patching/clients/volume-paths.ts';
 import { serviceLogQuery } from '../../src/stages/os-patching/clients/startup.ts';
 import { brokenRepositoryVersionsQuery, packageRepositoriesQuery } from '../../src/clients/apt/broken-repositories.ts';
 import { deleteArchivesCommand } from '../../src/clients/apt/archive-cache.ts';
@@ -123,6 +124,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   zfsAvailableQuery: [zfsAvailableQuery],
   zfsHoldsQuery: [zfsHoldsQuery],
   zfsPoolHealthQuery: [zfsPoolHealthQuery],
+  volumePathQuery: [volumePathQuery],
+  imageNamesQuery: [imageNamesQuery],
   thinPoolUsageQuery: [thinPoolUsageQuery],
   thinPoolLayoutQuery: [thinPoolLayoutQuery],
   thinPoolThresholdQuery: [thinPoolThresholdQuery],

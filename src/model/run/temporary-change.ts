@@ -3,6 +3,7 @@
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
 import { getThinSnapshotVolume } from '../cluster/thin-pool.ts';
+import { listChainImageCreations, type ChainImage } from '../guests/volume-chain.ts';
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
@@ -104,6 +105,8 @@ export type TemporaryChange =
       readonly rollbackTo?: string;
       /** The disks on LVM-thin, as `VOLUME_GROUP/NAME`, that this rollback has removed and not created again. */
       readonly missingDisks?: readonly string[];
+      /** The disks on volume chains that it has removed, which only the administrator recreates. */
+      readonly missingImages?: readonly ChainImage[];
     })
   /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
@@ -191,14 +194,25 @@ export function isReportedAsStopping(change: TemporaryChange): boolean {
   return 'askedAtMs' in change;
 }
 
+export function listRemovedDisks({
+  missingDisks = [],
+  missingImages = [],
+}: Pick<StoppedGuestChange, 'missingDisks' | 'missingImages'>): readonly string[] {
+  return [...missingDisks, ...missingImages.map(({ path }) => path)];
+}
+
 /** Returns the commands with which an administrator completes a rollback. The guest only starts if the rollback has succeeded. */
-export function formatRollbackCompletion({ guest, vmid, home, missingDisks = [] }: StoppedGuestChange, snapshot: string): string {
+export function formatRollbackCompletion(
+  { guest, vmid, home, missingDisks = [], missingImages = [] }: StoppedGuestChange,
+  snapshot: string,
+): string {
   const tool = getGuestCliTool(guest);
   const creations = missingDisks
     .map((disk) => getThinSnapshotVolume(disk, snapshot))
     .map(({ name, snapshotPath }) => `lvcreate -kn -n ${name} -s ${snapshotPath}`);
+  const imageCreations = missingImages.flatMap((image) => listChainImageCreations(image, vmid, snapshot));
   // The lock stays if a disk cannot be created, and keeps the rollback from removing another one.
-  const preparation = [...creations, `${tool} unlock ${vmid}`].join(' && ');
+  const preparation = [...creations, ...imageCreations, `${tool} unlock ${vmid}`].join(' && ');
   return `on ${home}: ${preparation}; ${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`;
 }
 
@@ -270,9 +284,9 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   },
   'guest-stopped': {
     name: ({ title, home, rollbackTo }) => `${title} ${rollbackTo === undefined ? 'stopped' : 'in a rollback'} on ${home}`,
-    text: ({ title, home, askedAtMs, rollbackTo, missingDisks, on = home }) => {
-      if (missingDisks !== undefined)
-        return `${title} is stopped on ${home} in an unfinished rollback, which has removed ${missingDisks.join(', ')}`;
+    text: ({ title, home, askedAtMs, rollbackTo, on = home, ...change }) => {
+      const removed = listRemovedDisks(change);
+      if (removed.length > 0) return `${title} is stopped on ${home} in an unfinished rollback, which has removed ${removed.join(', ')}`;
       if (rollbackTo !== undefined) return `${title} is stopped on ${home} in an unfinished rollback`;
       return askedAtMs === undefined
         ? `${title} is stopped on ${home}`

@@ -11,14 +11,14 @@ import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { formatRollbackCompletion, type TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { formatRollbackCompletion, listRemovedDisks, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { isProxrollSnapshot, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { getNodeHoldSkipReason } from '../node-hold.ts';
 import { listGuestStorages } from '../pools/read-pools.ts';
-import { listMissingDisks, recreateDisks } from './missing-disks.ts';
+import { listMissingChainImages, listMissingDisks, recreateDisks } from './missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 
 /** Covers the guests that the run has selected, and has skipped because they are stopped. */
@@ -44,7 +44,7 @@ async function completeRollback(guest: GuestFacts, title: string, context: RunCo
   if (context.stop.aborted || (await isPauseOrCancelRequested(context))) return;
   const current = await readGuestWithStorages(guest.vmid, context);
   const { lock } = current.guest;
-  if ((lock ?? 'rollback') !== 'rollback') return;
+  if ((lock ?? 'rollback') !== 'rollback' || (await listMissingChainImages(current.storages, snapshot)).length > 0) return;
   const missing = await listMissingDisks(current.storages, snapshot);
   // An attempt like this one may have been interrupted after it had recreated the disks.
   const wasRecreated =
@@ -69,13 +69,18 @@ async function completeRollback(guest: GuestFacts, title: string, context: RunCo
 async function warnOfMissingDisks(guest: GuestFacts, title: string, context: RunContext): Promise<void> {
   const snapshot = valueOrDefault(guest.config, undefined)?.snapshots?.filter(isProxrollSnapshot).at(-1);
   if (snapshot === undefined) return;
-  const missingDisks = await listMissingDisks(listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell), snapshot);
-  if (missingDisks.length === 0) return;
-  const completion = formatRollbackCompletion({ ...buildStoppedChange({ ...guest, title }), missingDisks }, snapshot);
+  const storages = listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell);
+  const disks = {
+    missingDisks: await listMissingDisks(storages, snapshot),
+    missingImages: await listMissingChainImages(storages, snapshot),
+  };
+  const removed = listRemovedDisks(disks);
+  if (removed.length === 0) return;
+  const completion = formatRollbackCompletion({ ...buildStoppedChange({ ...guest, title }), ...disks }, snapshot);
   await context.record({
     type: 'warned',
     subject: title,
-    headline: `a rollback has removed ${missingDisks.join(', ')}, so do not delete any of its snapshots`,
+    headline: `a rollback has removed ${removed.join(', ')}, so do not delete any of its snapshots`,
     advice: `to go back to ${snapshot} once the pool has room, ${completion}`,
   });
 }

@@ -1,6 +1,8 @@
 /**
  * Finds and recreates the disks that a rollback on LVM-thin has removed. Proxmox VE removes each disk and then creates it from the snapshot.
  * If LVM refuses that, or the node loses power in between, the snapshot is the disk's only copy, and every further rollback fails.
+ *
+ * The same can happen on a volume chain. Such a disk is only found, because the commands that recreate it have not run on Proxmox VE.
  */
 import { runCommandOrThrow, type HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -8,6 +10,8 @@ import { logicalVolumesQuery, recreateThinVolumeCommand } from '../../../clients
 import type { RunContext } from '../../../engine/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getThinSnapshotVolume } from '../../../model/cluster/thin-pool.ts';
+import { locateChainImage, type ChainImage } from '../../../model/guests/volume-chain.ts';
+import { imageNamesQuery, volumePathQuery } from '../clients/volume-paths.ts';
 import { getVolumeName, readPoolName, type GuestStorage } from '../pools/read-pools.ts';
 
 /**
@@ -24,6 +28,28 @@ export async function listMissingDisks(storages: readonly GuestStorage[], snapsh
     missing.push(
       ...disks.filter((disk) => !existing.includes(disk) && existing.includes(getThinSnapshotVolume(disk, snapshot).snapshotPath)),
     );
+  }
+  return missing;
+}
+
+/**
+ * Lists the guest's disks on volume chains that exist only as this snapshot. A storage that is offline is left to the rollback's gate.
+ *
+ * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function listMissingChainImages(storages: readonly GuestStorage[], snapshot: string): Promise<readonly ChainImage[]> {
+  const missing: ChainImage[] = [];
+  for (const { storage, row, volumes, hostShell, readConfig } of storages) {
+    const images = volumes.filter(({ volume }) => volume.endsWith('.qcow2'));
+    if (row?.available !== true || images.length === 0) continue;
+    if (unwrapQueryResultOrThrow(await readConfig()).volumeChains.every((chain) => chain.storage !== storage)) continue;
+    for (const { volume } of images) {
+      const path = await runQuery(hostShell, volumePathQuery(volume));
+      const { folder, volumeGroup, name, snapshotName } = locateChainImage(path, snapshot);
+      // An inactive logical volume has no device file.
+      const existing = await runQuery(hostShell, volumeGroup === undefined ? imageNamesQuery(folder) : logicalVolumesQuery(volumeGroup));
+      if (!existing.includes(name) && existing.includes(snapshotName)) missing.push({ storage, path });
+    }
   }
   return missing;
 }

@@ -9,13 +9,13 @@ import { getGuestCliTool } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { formatRollbackCompletion } from '../../../model/run/temporary-change.ts';
+import { formatRollbackCompletion, listRemovedDisks } from '../../../model/run/temporary-change.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { guestSnapshotStateQuery, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { isGuestStopped, locateStepGuest, type GuestJobTargetAndState } from '../steps/guest-jobs.ts';
-import { listMissingDisks, recreateDisks } from './missing-disks.ts';
+import { listMissingChainImages, listMissingDisks, recreateDisks } from './missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
 
@@ -125,6 +125,7 @@ const storagePollMs = 15_000;
  * Recreates the disks that an earlier attempt has removed. A further attempt would remove the next one, so it waits for the storages too.
  *
  * @returns `undefined` if the rollback may be repeated.
+ * @throws PauseError if a disk on a volume chain is missing.
  */
 async function prepareRepeatedRollback(
   step: MachineStep,
@@ -134,6 +135,17 @@ async function prepareRepeatedRollback(
 ): Promise<StepProbeResult | undefined> {
   const current = await readGuestWithStorages(guest.vmid, context);
   const missing = await listMissingDisks(current.storages, name);
+  const missingImages = await listMissingChainImages(current.storages, name);
+  if (missingImages.length > 0) {
+    const disks = { missingImages, ...(missing.length === 0 ? {} : { missingDisks: missing }) };
+    const change = { ...buildStoppedChange(locateStepGuest(step, context)), rollbackTo: name, ...disks };
+    await context.record({ type: 'change.made', change });
+    throw new PauseError('rejoin.deadline', {
+      headline: `${step.node} stays stopped, because its rollback has removed a disk that proxroll does not recreate`,
+      evidence: `${listRemovedDisks(change).join(', ')} exists only as snapshot ${name}`,
+      advice: `do not delete any of its snapshots; once the storage has room for that disk, ${formatRollbackCompletion(change, name)}`,
+    });
+  }
   const isNews = await recordMissingDisks(step, name, missing, context);
   const verdict = await assessRollbackOnStorages(current, name);
   if (verdict.kind !== 'possible') {

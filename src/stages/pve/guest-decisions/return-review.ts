@@ -190,7 +190,7 @@ function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, si
   if (!getNodeOrThrow(situation.observed.cluster().cluster, guest.node).online) return giveUp;
   const { kind } = getJob(guest, situation);
   if (kind === 'working') return { guest, change, need: 'time-to-stop' };
-  const { rollbackTo: _snapshot, missingDisks: _disks, ...rolledBack } = change;
+  const { rollbackTo: _snapshot, missingDisks: _disks, missingImages: _images, ...rolledBack } = change;
   if (kind === 'succeeded') return [recordChange(rolledBack), ...removeOwnJob(guest, situation)];
   return [...removeOwnJob(guest, situation), ...(isUp(situation, guest) ? [closeChange(change, { detail: 'it is running' })] : giveUp)];
 }
