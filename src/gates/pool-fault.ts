@@ -46,6 +46,15 @@ export function findPoolFault(pools: readonly PoolState[], minFreeBytes = minPoo
   return undefined;
 }
 
+/** Describes a pool that has refused writes, and has room again. */
+export function describeEarlierOverflow({ node, storage }: Pick<PoolState, 'node' | 'storage'>): PoolFault {
+  return {
+    faultyPool: `${node}/${storage}`,
+    why: `storage ${storage} on ${node} was full for a while`,
+    remedy: 'find out what has filled that storage, and check its other guests for lost writes',
+  };
+}
+
 function describeFault(
   { node, storage }: PoolState,
   condition: PoolCondition,

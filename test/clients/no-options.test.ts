@@ -67,6 +67,7 @@ import {
   logicalVolumesQuery,
   recreateThinVolumeCommand,
   thinPoolLayoutQuery,
+  thinPoolOfDeviceQuery,
   thinPoolThresholdQuery,
   thinPoolUsageQuery,
 } from '../../src/clients/linux/thin-pool.ts';
@@ -124,6 +125,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   zfsAvailableQuery: [zfsAvailableQuery],
   zfsHoldsQuery: [zfsHoldsQuery],
   zfsPoolHealthQuery: [zfsPoolHealthQuery],
+  thinPoolOfDeviceQuery: [thinPoolOfDeviceQuery],
   volumePathQuery: [volumePathQuery],
   imageNamesQuery: [imageNamesQuery],
   thinPoolUsageQuery: [thinPoolUsageQuery],
@@ -261,6 +263,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 /** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
   'optionalQuery',
+  'overflowedThinPoolsQuery',
   'aptTrialQuery',
   'backupJobsQuery',
   'activeTriggersQuery',

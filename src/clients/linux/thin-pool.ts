@@ -114,3 +114,26 @@ export function recreateThinVolumeCommand(disk: string, snapshot: string): Shell
   const { name, snapshotPath } = getThinSnapshotVolume(assertNotCliOption(disk), snapshot);
   return mutatingCommand(commandTimeoutsMs.guestTool, 'lvcreate', '-kn', '-n', assertNotCliOption(name), '-s', snapshotPath);
 }
+
+/**
+ * Lists the thin pools that have begun to fail writes in the last seconds, each as `MAJOR:MINOR`. A full pool first queues the writes, by
+ * default for a minute, and loses none if it gets space in that time. Recorded with Linux 6.12.
+ */
+export function overflowedThinPoolsQuery(lastS: number): Query<readonly string[]> {
+  const filter = ['--dmesg', `--since=-${Math.ceil(lastS)}s`, '--grep=out-of-data-space'];
+  const command = readOnlyCommand(commandTimeoutsMs.journal, 'journalctl', ...filter, '--output=cat', '--quiet', '--no-pager');
+  return rawQuery(command, ({ exitCode, stdout }, _source, fail) => {
+    // Like grep, journalctl exits with 1 if nothing matches.
+    if (exitCode > 1) throw fail();
+    return [...new Set(stdout.match(/(?<=^device-mapper: thin: )\d+:\d+(?=: switching pool to out-of-data-space \(error IO\) mode$)/gm))];
+  });
+}
+
+/** Names the pool with this device number as `VOLUME_GROUP/NAME`. The name of its device doubles each hyphen in those two. */
+export function thinPoolOfDeviceQuery(device: string): Query<string> {
+  return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', `/sys/dev/block/${device}/dm/name`), (text, source) =>
+    matchOutputOrThrow(text.trim(), /^((?:[^-]|--)+)-((?:[^-]|--)+)(?:-tpool)?$/, 'a thin pool', source)
+      .join('/')
+      .replaceAll('--', '-'),
+  );
+}

@@ -14,7 +14,7 @@ import type { Inventory } from '../../model/inventory/inventory.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { readPoolFaultOfStep } from '../../stages/os-patching/pools/host-fault.ts';
+import { readGuestPoolFault } from '../../stages/os-patching/pools/host-fault.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import {
@@ -134,7 +134,7 @@ async function inspectDamage(
   if (step === undefined) return { regressions: probed };
   if (target.kind !== 'machine') return { regressions: [target.row.readError ?? 'its state is unknown'] };
   // Services keep running on a disk that refuses writes.
-  const poolFault = faultyPool === undefined ? undefined : await readPoolFaultOfStep(step, context);
+  const poolFault = faultyPool === undefined ? undefined : await readGuestPoolFault(step, context);
   if (poolFault !== undefined) return { regressions: [poolFault.why] };
   context.hosts.registerMachine(title, target.host);
   const hasJustEnded = Math.abs(runtime.ports.clock.now() - state.lastAtMs) < afterRunMs;

@@ -21,7 +21,7 @@ import { observeStartup } from './observe-machine.ts';
 import { stableForMs } from './settling.ts';
 import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from './verdict.ts';
 import { mayOfferSameService } from '../../../gates/machine-health/ports.ts';
-import { readPoolFaultOfStep } from '../pools/host-fault.ts';
+import { readGuestPoolFault, readPoolFaultOfStep } from '../pools/host-fault.ts';
 import { isStepOfKind, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import { findDoubt } from '../../../engine/machines/remaining-work.ts';
 import { formatDoubtAdvice } from '../../../model/records/open-problems.ts';
@@ -113,7 +113,7 @@ async function rejectUpdateIfTakenBack(step: MachineStep, context: RunContext): 
 }
 
 const recordDoubt: OnDifference = async (step, { evidence }, context) => {
-  if (!(await recordDoubtIfPoolHasFault(step, context))) {
+  if (!(await recordDoubtIfPoolHasFault(step, await readPoolFaultOfStep(step, context), context))) {
     await rejectUpdateIfTakenBack(step, context);
     await recordDoubtOnce(step, `it may not work as it did before: ${evidence.join('; ')}`, undefined, context);
   }
@@ -121,8 +121,7 @@ const recordDoubt: OnDifference = async (step, { evidence }, context) => {
 };
 
 /** Services keep running on a disk that refuses writes, so a guest on such a storage keeps its copy whatever the comparison says. */
-async function recordDoubtIfPoolHasFault(step: MachineStep, context: RunContext): Promise<boolean> {
-  const fault = await readPoolFaultOfStep(step, context);
+async function recordDoubtIfPoolHasFault(step: MachineStep, fault: PoolFault | undefined, context: RunContext): Promise<boolean> {
   if (fault !== undefined) await recordDoubtOnce(step, `it may have lost writes, because ${fault.why}`, fault, context);
   return fault !== undefined;
 }
@@ -228,7 +227,7 @@ async function probeHealth(
     case 'broken':
       return (await restartVerificationAfterLock(step, context)) ?? onDifference(step, verdict, context);
     case 'healthy':
-      if (isStepOfKind(step, 'prove')) await recordDoubtIfPoolHasFault(step, context);
+      if (isStepOfKind(step, 'prove')) await recordDoubtIfPoolHasFault(step, await readGuestPoolFault(step, context), context);
       await warnOfEarlierDamage(step, observation, context);
       await warnOfNotAutostarted(step, comparison.notAutostarted, context);
       return { yes: true, watchedMs: Math.round(atMs - verdict.settling.sinceMs - stableForMs) };
