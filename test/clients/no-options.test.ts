@@ -15,8 +15,12 @@ import { containerFactsQuery } from '../../src/clients/linux/containers.ts';
 import { unitFactsQuery } from '../../src/clients/linux/unit-facts.ts';
 import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import * as datastores from '../../src/stages/machines/clients/pbs.ts';
-import { apkUpgradeSimulationQuery, apkUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
-import { dnfArchiveSizeQuery, dnfUpgradeArgv, dnfUpgradeSimulationQuery } from '../../src/stages/os-patching/clients/dnf.ts';
+import { apkUpgradeSimulationQuery, apkUpgradeArgv } from '../../src/stages/os-patching/package-managers/apk/clients/apk.ts';
+import {
+  dnfArchiveSizeQuery,
+  dnfUpgradeArgv,
+  dnfUpgradeSimulationQuery,
+} from '../../src/stages/os-patching/package-managers/dnf/clients/dnf.ts';
 import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';

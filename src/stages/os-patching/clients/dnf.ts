@@ -1,1 +1,0 @@
-export { dnfArchiveSizeQuery, dnfUpgradeArgv, dnfUpgradeSimulationQuery } from '../package-managers/dnf/clients/dnf.ts';

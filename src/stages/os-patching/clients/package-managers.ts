@@ -1,1 +1,0 @@
-export { apkUpgradeArgv, apkUpgradeSimulationQuery } from '../package-managers/apk/clients/apk.ts';
