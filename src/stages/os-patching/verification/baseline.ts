@@ -32,6 +32,7 @@ import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
 import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';
 import { limitWaitForNameServer } from './silent-name-servers.ts';
+import { buildWaveName } from '../../../engine/journal/turn-waves.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -164,7 +165,11 @@ const failTurn: OnDifference = async (step, verdict, context) => {
  * guest, so the guest's remaining steps, including the restart, run immediately.
  */
 const finishTurnNow: OnDifference = async ({ node }, { evidence }, context) => {
-  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachinePatchSteps(node, context.state()).rest });
+  await context.record({
+    type: 'steps.planned',
+    wave: buildWaveName('after', node),
+    steps: getMachinePatchSteps(node, context.state()).rest,
+  });
   return { yes: true, detail: `${evidence.join('; ')}, so the guest is restarted now instead of when its node reboots` };
 };
 
