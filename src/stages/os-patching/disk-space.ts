@@ -4,7 +4,7 @@ import type { Config } from '../../config/schema.ts';
 import type { FileSystemFacts } from '../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
-import { isKernelImagePackage } from './plan-machine.ts';
+import { isKernelImagePackage } from './restart-reasons.ts';
 import { findFileSystemForPath } from '../../model/cluster/file-systems.ts';
 import { allowsDeletingDownloads, aptCachePath } from '../../model/packages/archive-retention.ts';
 import { cachedArchivesQuery, keepsDownloadsQuery } from '../../clients/apt/archive-cache.ts';

@@ -21,7 +21,7 @@ import { netstatListenersQuery } from './clients/openrc.ts';
 import { findCommandOnlyObstacle, isOciContainer, ociContainerSkipReason } from './command-only.ts';
 import { describeNetworkIdentity, findHoldSkipReason, stripHostPrefix, type MachineInspection } from './inspection.ts';
 import type { MachineToPatch } from './machine.ts';
-import { listDueRestartReasons } from './plan-machine.ts';
+import { listDueRestartReasons } from './restart-reasons.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { countPendingUpdates } from './package-managers/count-only.ts';
 import { findDriverForSystem } from './package-managers/index.ts';

@@ -64,7 +64,7 @@ import {
   type ObservedUpdates,
 } from './inspection.ts';
 import { findFullBootPartition, readDiskShortage } from './disk-space.ts';
-import { listDueRestartReasons } from './plan-machine.ts';
+import { listDueRestartReasons } from './restart-reasons.ts';
 import { fuseMountsQuery } from './clients/container-mounts.ts';
 import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
 import { suggestGuestAccessFix, isBlockedBySelinux, useSshFix } from './guest-access-advice.ts';

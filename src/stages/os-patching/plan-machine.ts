@@ -4,8 +4,6 @@
  */
 import { toSelectableGuest } from '../../model/guests/selector.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { packageNeedsReboot } from '../../clients/apt/dpkg.ts';
-import { describeRebootFlag } from '../../model/cluster/boot.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { QueryResult } from '../../model/query-result.ts';
@@ -33,57 +31,8 @@ import type { ReclaimableSpace } from '../../model/plan/planning-record.ts';
 import { toSkipFields } from '../../model/plan/skip-causes.ts';
 import { getPackageStepName, type PackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
-import { packageManagerDrivers, findDriverByName } from './package-managers/index.ts';
-
-const restartPackagePatterns: readonly RegExp[] = Object.values(packageManagerDrivers).flatMap((driver) => driver.restartPackagePattern ?? []);
-const kernelImagePattern = /^(linux-image|proxmox-kernel|pve-kernel)-\d/;
-
-/** @param kernels The installed packages that are known to contain a kernel. */
-export function isKernelImagePackage(name: string, kernels: readonly string[]): boolean {
-  return kernels.includes(name) || kernelImagePattern.test(name);
-}
-
-/**
- * Matches kernel-related packages. Upgrading them never requires restarting a container, because a container uses the kernel of its node.
- */
-const hostKernelPattern = /^linux-image-|firmware|microcode|zfs|^kernel|^linux-|^(proxmox|pve)-kernel/;
-
-/** @param kernels The installed packages that are known to contain a kernel. */
-export function filterPackagesNeedingRestart(
-  names: readonly string[],
-  kind: GuestFacts['kind'] | undefined,
-  kernels: readonly string[] = [],
-  loadedDrivers: readonly string[] = [],
-): readonly string[] {
-  return names.filter(
-    (name) =>
-      (isKernelImagePackage(name, kernels) || packageNeedsReboot(name, loadedDrivers) || restartPackagePatterns.some((pattern) => pattern.test(name))) &&
-      !(kind === 'lxc' && hostKernelPattern.test(name)),
-  );
-}
-
-/** Facts about a machine's installed packages that show whether it needs a restart. */
-export interface RestartRequiredIndicators {
-  /** The packages that requested a reboot by creating `/run/reboot-required`. */
-  readonly rebootRequiredBy: readonly string[];
-  /** The packages that were installed since the last boot. */
-  readonly changed: readonly string[];
-  readonly kernels: readonly string[];
-  /** The packages whose kernel driver is loaded. */
-  readonly loadedDrivers?: readonly string[];
-}
-
-/** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
-export function listDueRestartReasons(
-  { rebootRequiredBy, changed, kernels, loadedDrivers }: RestartRequiredIndicators,
-  kind: GuestFacts['kind'] | undefined,
-): readonly string[] {
-  const since = filterPackagesNeedingRestart(changed, kind, kernels, loadedDrivers).filter((name) => !rebootRequiredBy.includes(name));
-  return [
-    ...(rebootRequiredBy.length === 0 ? [] : [describeRebootFlag(rebootRequiredBy)]),
-    ...(since.length === 0 ? [] : [`${since.join(', ')} installed since the last boot`]),
-  ];
-}
+import { findDriverByName } from './package-managers/index.ts';
+import { filterPackagesNeedingRestart, isKernelImagePackage } from './restart-reasons.ts';
 
 /**
  * Returns the reasons why the machine will need a restart after its upgrade. The list is empty if no restart is needed.
@@ -106,7 +55,8 @@ export function listMachineRestartReasons(
   return [...(fresh.length === 0 ? [] : [`new ${fresh.join(', ')}`]), ...due];
 }
 
-type StepWord = PackageStepName<'upgrade'>
+type StepWord =
+  | PackageStepName<'upgrade'>
   | 'look'
   | 'precheck'
   | 'free-space'
@@ -345,7 +295,7 @@ export function describeSkippedRestart(
 /** Returns whether more than two kernels will be installed. The clean-up always keeps the running kernel and the previous one. */
 function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]): boolean {
   return (
-    new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => kernelImagePattern.test(name))).size > 2
+    new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => isKernelImagePackage(name, []))).size > 2
   );
 }
 

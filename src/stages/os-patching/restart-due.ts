@@ -15,7 +15,7 @@ import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts
 import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from './steps/define-step.ts';
 import { readRebootRequests } from './clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../model/plan/command-only.ts';
-import { listDueRestartReasons } from './plan-machine.ts';
+import { listDueRestartReasons } from './restart-reasons.ts';
 import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
 import { readOutdatedServices } from './outdated-services.ts';
 import { packageManagerNames, getPackageStepName } from '../../model/packages/package-manager.ts';

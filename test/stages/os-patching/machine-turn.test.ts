@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { suggestGuestAccessFix } from '../../../src/stages/os-patching/guest-access-advice.ts';
-import {
-  filterPackagesNeedingRestart,
-  listMachineRestartReasons,
-  planMachinePatching,
-} from '../../../src/stages/os-patching/plan-machine.ts';
+import { listMachineRestartReasons, planMachinePatching } from '../../../src/stages/os-patching/plan-machine.ts';
+import { filterPackagesNeedingRestart } from '../../../src/stages/os-patching/restart-reasons.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders/cluster.ts';
 import { creditRestartByNodes } from '../../../src/engine/machines/before-nodes.ts';
