@@ -1,6 +1,6 @@
 /** The source files that are mutated, and the tests that must notice each mutant. */
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decisionsGroup } from './groups/decisions.ts';
 import { disruptionGroup } from './groups/disruption.ts';
@@ -14,7 +14,7 @@ import { runControlGroup } from './groups/run-control.ts';
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
 export interface Area {
-  /** `gates/admission` for `src/gates/admission.ts`. */
+  /** `gates/admission/admission` for `src/gates/admission/admission.ts`. */
   readonly name: string;
   readonly source: string;
   readonly group: string;
@@ -36,9 +36,10 @@ export const areaGroups: readonly AreaGroup[] = [
 ];
 
 export function listAreas(): readonly Area[] {
-  return areaGroups.flatMap(({ name: group, requiredPercent, sources, extraTests }) =>
+  return areaGroups.flatMap(({ name: group, requiredPercent, sources, dataFiles = [], extraTests }) =>
     sources
       .flatMap((path) => (path.endsWith('/') ? listFiles(path.slice(0, -1), '.ts') : [path]))
+      .filter((source) => !dataFiles.includes(source))
       .map((source) => {
         const name = source.replace(/^src\/|\.ts$/g, '');
         return {
@@ -54,7 +55,7 @@ export function listAreas(): readonly Area[] {
   );
 }
 
-/** Selects by full name (`gates/admission`), file name (`admission`) or folder (`gates`). */
+/** Selects by full name (`gates/admission/admission`), file name (`admission`) or folder (`gates`). */
 export function matchesArea({ name }: Pick<Area, 'name'>, word: string): boolean {
   return name === word || basename(name) === word || name.startsWith(`${word}/`);
 }
@@ -71,11 +72,9 @@ export function listScenarios(): readonly string[] {
 function findTests(name: string): readonly string[] {
   const own = `test/${name}.test.ts`;
   // The decisions about guests are one state machine, whose tables cover several files at once.
-  if (name.startsWith('stages/pve/guest-decisions/')) return listFiles(dirname(own), '.test.ts');
+  if (name.startsWith('stages/pve/guest-decisions/')) return listFiles('test/stages/pve/guest-decisions', '.test.ts');
   if (existsSync(join(root, own))) return [own];
-  if (!name.startsWith('gates/')) return [];
-  const siblings = listFiles(dirname(own), '.test.ts');
-  return siblings.length > 0 ? siblings : listFiles('test/gates', '.test.ts');
+  return name.startsWith('gates/') ? listFiles('test/gates', '.test.ts') : [];
 }
 
 function listFiles(folder: string, suffix: string): readonly string[] {

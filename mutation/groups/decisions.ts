@@ -1,7 +1,7 @@
 /** The gates, the executor and the decisions about guests. */
 import type { AreaGroup } from './group.ts';
 
-const nodeHealthTable = 'test/gates/node-health.test.ts';
+const nodeHealthTable = 'test/gates/node-health/node-health.test.ts';
 
 export const decisionsGroup: AreaGroup = {
   name: 'decisions',
@@ -23,6 +23,7 @@ export const decisionsGroup: AreaGroup = {
     'src/model/packages/library-renames.ts',
     'src/stages/debian/kernel-retention.ts',
   ],
+  dataFiles: ['src/gates/ceph/ceph-health-codes.ts'],
   extraTests: {
     'engine/safety/baselines': ['test/engine/safety/recovery-gate.test.ts', 'test/engine/safety/final-health-check.test.ts'],
     'engine/safety/served-resources': ['test/engine/safety/health-probes.test.ts', 'share-stays-stale-after-its-nas-has-restarted'],
@@ -33,21 +34,25 @@ export const decisionsGroup: AreaGroup = {
     'gates/machine-health/steadiness': ['test/stages/os-patching/verification/verdict.test.ts'],
     'model/secrets/public-form': ['test/secrets/public-form.test.ts'],
     'model/packages/library-renames': ['test/model/library-renames.test.ts'],
-    'gates/admission': ['test/gates/admission-while-drained.test.ts'],
-    'gates/plan-differences': [
-      'test/gates/approval-coverage.test.ts',
-      'test/gates/plan-revision.test.ts',
+    'gates/admission/admission': ['test/gates/admission/admission-while-drained.test.ts'],
+    'gates/admission/plan-differences': [
+      'test/gates/admission/approval-coverage.test.ts',
+      'test/gates/admission/plan-revision.test.ts',
       'test/model/plan/plan-facts.test.ts',
     ],
-    'gates/approval-coverage': ['test/model/plan/plan-facts.test.ts'],
+    'gates/admission/approval-coverage': ['test/model/plan/plan-facts.test.ts'],
     'engine/planning/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
-    'gates/guest-failures': ['test/gates/guest-failures.test.ts'],
-    'gates/kernel-record': ['test/gates/lead-node.test.ts', 'test/gates/kernel-evidence.test.ts'],
-    'gates/watched-nodes': ['test/gates/proven-kernels.test.ts', 'test/gates/lead-node.test.ts', 'test/gates/open-damage.test.ts'],
-    'gates/kernel-soak': ['test/gates/lead-node.test.ts'],
+    'gates/canaries/guest-failures': ['test/gates/canaries/guest-failures.test.ts'],
+    'gates/kernels/kernel-record': ['test/gates/kernels/lead-node.test.ts', 'test/gates/kernels/kernel-evidence.test.ts'],
+    'gates/node-health/watched-nodes': [
+      'test/gates/kernels/proven-kernels.test.ts',
+      'test/gates/kernels/lead-node.test.ts',
+      'test/gates/node-health/open-damage.test.ts',
+    ],
+    'gates/kernels/kernel-soak': ['test/gates/kernels/lead-node.test.ts'],
     'gates/node-health/cluster-areas': [nodeHealthTable],
     'gates/node-health/disk-areas': [nodeHealthTable],
-    'gates/kernel-evidence': ['test/gates/proven-kernels.test.ts', 'test/gates/kernel-evidence.test.ts'],
+    'gates/kernels/kernel-evidence': ['test/gates/kernels/proven-kernels.test.ts', 'test/gates/kernels/kernel-evidence.test.ts'],
     'gates/node-health/kernel-areas': [nodeHealthTable],
     'gates/node-health/network-areas': [nodeHealthTable],
     'gates/node-health/question': [nodeHealthTable],

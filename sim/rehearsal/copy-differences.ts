@@ -9,8 +9,8 @@ import {
   listStoragesUsedByGuest,
   guestToMachineIdentity,
   providesQuorumVote,
-} from '../../src/gates/dependencies.ts';
-import { listNodeConnectionsThroughGuest } from '../../src/gates/routers.ts';
+} from '../../src/gates/disruption/dependencies.ts';
+import { listNodeConnectionsThroughGuest } from '../../src/gates/disruption/routers.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
 import { getPackageSpec } from '../../src/model/packages/package-set.ts';

@@ -1,5 +1,5 @@
 /** Who starts a simulated run, and what an operator approves beforehand. */
-import type { RunTrigger } from '../../src/gates/admission.ts';
+import type { RunTrigger } from '../../src/gates/admission/admission.ts';
 import { readApproval, saveApproval } from '../../src/engine/planning/approval.ts';
 import { buildFullPlan } from '../../src/engine/lifecycle/build-plan.ts';
 import { refreshPackageLists } from '../../src/engine/planning/refresh-package-lists.ts';

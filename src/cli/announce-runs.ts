@@ -1,5 +1,5 @@
 /** Implements `proxroll notify plan`, which sends the advance notice of each schedule. */
-import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../gates/admission.ts';
+import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';

@@ -2,7 +2,7 @@
 import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterResources } from '../model/cluster/cluster-resources.ts';
-import type { RunTrigger, StoredPlanApproval } from '../gates/admission.ts';
+import type { RunTrigger, StoredPlanApproval } from '../gates/admission/admission.ts';
 import type { ProgressByStep } from '../model/run/progress.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';

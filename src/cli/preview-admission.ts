@@ -5,7 +5,7 @@ import {
   mayIgnoreMaintenanceWindows,
   type OperatorTrigger,
   type RunAdmissionVerdict,
-} from '../gates/admission.ts';
+} from '../gates/admission/admission.ts';
 import { listClosedWindowFindings } from '../engine/safety/time-left.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { CliActions, PlanResult } from './interfaces.ts';

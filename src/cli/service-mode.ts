@@ -1,7 +1,7 @@
 /** Implements `run --service`, which executes the run in this process and logs each event with a journald priority. */
 import { formatScheduleOption } from '../model/run/run-schedule.ts';
 import { pluralize } from '../model/text/format.ts';
-import type { OperatorTrigger } from '../gates/admission.ts';
+import type { OperatorTrigger } from '../gates/admission/admission.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
 import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { describeEmptyPlan, isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';

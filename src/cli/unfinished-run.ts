@@ -12,7 +12,7 @@ import { maxRecentRunsToInspect } from '../engine/journal/run-index.ts';
 import { canBePassed } from '../engine/schedules/reservations.ts';
 import { withCurrentResumeDate } from '../engine/safety/time-left.ts';
 import { matchRunId } from '../engine/journal/stored-runs.ts';
-import type { RunTrigger } from '../gates/admission.ts';
+import type { RunTrigger } from '../gates/admission/admission.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 
 /**

@@ -16,7 +16,7 @@ import type { RemoteJobWatcherMap } from './steps/remote-jobs.ts';
 import { measureAge } from '../model/time/age.ts';
 import type { Timekeeper } from './journal/timekeeper.ts';
 import { readTimeline } from './journal/timeline.ts';
-import { withShutdownFallbacks } from '../gates/shutdown-fallback.ts';
+import { withShutdownFallbacks } from '../gates/drain/shutdown-fallback.ts';
 import { limitRuntime } from './planning/node-limits.ts';
 
 /** Everything that step handlers need to execute a run. Each process that executes the run creates one instance. */

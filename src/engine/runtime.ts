@@ -1,9 +1,9 @@
 /** Defines the runtime that the engine works with, and the interfaces that each stage implements. */
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
-import type { PoolFault } from '../gates/pool-fault.ts';
+import type { PoolFault } from '../gates/storage/pool-fault.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { Ports } from '../ports/ports.ts';
-import type { ProbeResult, Regression } from '../gates/recovery.ts';
+import type { ProbeResult, Regression } from '../gates/machine-health/recovery.ts';
 import type { MachineBaseline } from '../model/run/health.ts';
 import type { RunState } from './journal/run-state.ts';
 import type { QuorumVotes } from '../model/run/event.ts';

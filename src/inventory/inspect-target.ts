@@ -23,7 +23,7 @@ import { emptyPackageSet, selectSecurityUpdates, type PackageSet } from '../mode
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import type { Argv } from '../ports/shell.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/machine-settings.ts';
-import { listGuestsUsingMachineStorage } from '../gates/dependencies.ts';
+import { listGuestsUsingMachineStorage } from '../gates/disruption/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';

@@ -29,7 +29,7 @@ import { listInventoryTargets, type InventoryTarget } from './targets.ts';
 import { addDrainToRow, findDrainRun, findNodeInMaintenance } from './drained-node.ts';
 import { addWorseningToRow } from './worsened-nodes.ts';
 import { readPatchHistory } from '../stages/os-patching/withhold-updates.ts';
-import { listNodeVerdicts } from '../gates/open-damage.ts';
+import { listNodeVerdicts } from '../gates/node-health/open-damage.ts';
 import { findMachineRecord } from '../model/records/machine-record.ts';
 
 export interface InventoryRefreshOptions {

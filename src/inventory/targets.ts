@@ -1,7 +1,7 @@
 /** Lists the machines that belong in the inventory, and decides which of them may be contacted. */
 import { decideGuestSelection } from '../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
-import { isGuestEnrolled } from '../gates/health-baseline.ts';
+import { isGuestEnrolled } from '../gates/machine-health/health-baseline.ts';
 import type { Config } from '../config/schema.ts';
 import { HostRegistry } from '../engine/host-registry.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';

@@ -1,6 +1,6 @@
 /** Copies the verdict on each watched node into the inventory. */
-import { listSuspectPackages } from '../gates/failed-kernels.ts';
-import type { WatchedNode } from '../gates/watched-nodes.ts';
+import { listSuspectPackages } from '../gates/kernels/failed-kernels.ts';
+import type { WatchedNode } from '../gates/node-health/watched-nodes.ts';
 import type { NodeProblem } from '../model/cluster/node-health.ts';
 import type { InventoryRow, NodeWorsening } from '../model/inventory/inventory.ts';
 

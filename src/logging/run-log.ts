@@ -30,7 +30,7 @@ import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-f
 import { describeHaMove, describeHaMovesOfStep } from './ha-move-lines.ts';
 import { describePartialResult, describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
-import { judgeHookResult } from '../gates/hooks.ts';
+import { judgeHookResult } from '../gates/run-control/hooks.ts';
 import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/run/hook.ts';
 import { formatRollbackTarget } from '../model/run/rollback.ts';
 import { getRunOutcome } from '../engine/journal/outcome.ts';

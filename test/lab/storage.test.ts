@@ -6,8 +6,8 @@ import { readStorageRecordings, type RecordedAnswer } from '../../lab/proofs/sto
 import { sequences } from '../../lab/proofs/storage/sequences.ts';
 import type { Query } from '../../src/clients/core/query.ts';
 import { logicalVolumesQuery, thinPoolLayoutQuery, thinPoolThresholdQuery, thinPoolUsageQuery } from '../../src/clients/linux/thin-pool.ts';
-import { assessRollbackStorages } from '../../src/gates/rollback-storage.ts';
-import { listRollbackBlockers } from '../../src/gates/zfs-rollback.ts';
+import { assessRollbackStorages } from '../../src/gates/rollback/rollback-storage.ts';
+import { listRollbackBlockers } from '../../src/gates/rollback/zfs-rollback.ts';
 import { knownValue } from '../../src/model/query-result.ts';
 import { zfsAvailableQuery, zfsHoldsQuery, zfsSnapshotsQuery, zfsUsedReservationQuery } from '../../src/stages/os-patching/clients/zfs.ts';
 

@@ -30,9 +30,9 @@ test('prints a survivor on one line, with the code that it replaced', () => {
 });
 
 test('selects an area by its full name, file name or folder', () => {
-  const words = ['gates/admission', 'admission', 'gates', 'gate', 'mission'];
+  const words = ['gates/admission/admission', 'admission', 'gates', 'gate', 'mission'];
   assert.deepEqual(
-    words.map((word) => matchesArea({ name: 'gates/admission' }, word)),
+    words.map((word) => matchesArea({ name: 'gates/admission/admission' }, word)),
     [true, true, true, false, false],
   );
 });
@@ -48,7 +48,7 @@ test('excludes wording in the engine, but not in the gates or in a client', () =
     'engine/safety/time-left',
     'engine/planning/approval',
     'engine/steps/failures',
-    'gates/admission',
+    'gates/admission/admission',
     'stages/pve/clients/boot/rollback-pin',
   ];
   assert.deepEqual(names.map(excludesWording), [true, true, true, false, false]);

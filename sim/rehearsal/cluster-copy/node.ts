@@ -1,5 +1,5 @@
 /** Converts the discovered facts of a real node into a spec for the simulator. */
-import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/soft-reboot.ts';
+import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/reboot/soft-reboot.ts';
 import type { DkmsFacts } from '../../../src/model/cluster/boot.ts';
 import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
 import type { HostFacts, KernelFacts, NodeFacts } from '../../../src/model/cluster/node.ts';

@@ -10,7 +10,7 @@ import {
   startProxrollService,
   disableWebUi,
 } from '../../clients/linux/proxroll-units.ts';
-import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission/admission.ts';
 import { hasNamedSchedules } from '../../config/schedules.ts';
 import { followTimer, readOverdueDefaultSchedule, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';

@@ -8,7 +8,7 @@ import { ignoreDiskFullError } from '../../ports/store.ts';
 import { readOrphanedDrain } from '../../engine/lifecycle/orphaned-drain.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { getLocalDay } from '../../model/time/time-zone.ts';
-import { pausedRunNeedsOperator } from '../../gates/admission.ts';
+import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 
 /** This file holds the time of the last reminder, so that the limit applies across processes and reboots. */
 const lastReminderPath = 'drain-reminder';

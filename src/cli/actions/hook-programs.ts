@@ -4,7 +4,7 @@ import { resolvedPathQuery } from '../../clients/linux/namei.ts';
 import type { ConfigProblem } from '../../config/load.ts';
 import type { Config } from '../../config/schema.ts';
 import { findConfigKeyPosition } from '../../config/source.ts';
-import { findHookProgramProblem } from '../../gates/hooks.ts';
+import { findHookProgramProblem } from '../../gates/run-control/hooks.ts';
 import type { CliEnvironment } from '../interfaces.ts';
 
 export async function findHookProgramProblems(

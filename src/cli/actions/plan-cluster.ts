@@ -22,13 +22,13 @@ import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
 import { applyTargets, limitRuntimeToTargets } from '../../engine/targets/limit-runtime.ts';
 import { listShortWindowFindings } from '../../engine/schedules/short-windows.ts';
-import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission/admission.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { limitRuntime } from '../../engine/planning/node-limits.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
-import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval-coverage.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/admission/approval-coverage.ts';
 import { readUsedTargets } from '../../engine/targets/used-targets.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
 

@@ -4,7 +4,7 @@ import { readRun } from '../../engine/journal/stored-runs.ts';
 import { readApproval } from '../../engine/planning/approval.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { describePausedRun } from '../../engine/schedules/holding-run.ts';
-import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
+import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { getHoldUpAdvice } from '../../model/run/schedule-status.ts';

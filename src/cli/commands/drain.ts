@@ -17,7 +17,7 @@ import { listProblemsIgnoredAfterResume } from './resume.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
 import { notStartedOutput, runStatusOutput } from '../json/status.ts';
 import { isNodeExcluded } from '../../config/node-settings.ts';
-import { findReasonNotInService, findReasonNotStillDrained } from '../../gates/repeated-drain.ts';
+import { findReasonNotInService, findReasonNotStillDrained } from '../../gates/drain/repeated-drain.ts';
 import { buildRunStatusJson } from '../../report/status/status.ts';
 import type { CliActions } from '../interfaces.ts';
 

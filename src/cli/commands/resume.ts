@@ -5,7 +5,7 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findRequestedRun, listUnfinished, readRunToResume } from '../unfinished-run.ts';
-import { listAcceptableFindings } from '../../gates/acceptance.ts';
+import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import type { CliActions } from '../interfaces.ts';

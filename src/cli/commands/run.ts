@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander';
 import { parseConfigText } from '../../config/load.ts';
 import { defaultConfigFile } from '../../config/source.ts';
-import type { OperatorTrigger } from '../../gates/admission.ts';
+import type { OperatorTrigger } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -27,7 +27,7 @@ import { CommandRefusedError } from '../errors.ts';
 import { handleKilledService, runAsSystemdService } from '../service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
-import { listAcceptableFindings } from '../../gates/acceptance.ts';
+import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
 import { decodeServiceTarget } from '../../engine/lifecycle/run-request.ts';
 import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { enableTimerCommand } from '../../config/schedule-checks.ts';
 import { configSchema } from '../../config/schema.ts';
-import { findServiceInstallRefusal } from '../../gates/service-installation.ts';
+import { findServiceInstallRefusal } from '../../gates/admission/service-installation.ts';
 import type { ServiceInstaller } from '../../ports/service-installer.ts';
 import { CommandRefusedError } from '../errors.ts';
 import { Exit } from '../exit-codes.ts';

@@ -3,8 +3,8 @@ import { decideGuestSelection, resolveGuestPatchSettings } from '../../config/gu
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { GuestPatchEntry } from '../../config/sections/guest-patch.ts';
-import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../gates/dependencies.ts';
-import { isClusterRouter } from '../../gates/routers.ts';
+import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../gates/disruption/dependencies.ts';
+import { isClusterRouter } from '../../gates/disruption/routers.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { formatGuestSelector, matchGuestSelector, type GuestSelector } from '../../model/guests/selector.ts';
 import type { GuestProfile } from './guest-profile.ts';

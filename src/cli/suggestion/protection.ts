@@ -1,7 +1,7 @@
 /** Chooses the snapshot and backup settings to suggest for a guest. */
 import type { Config } from '../../config/schema.ts';
-import { guestToMachineIdentity, listStoragesServedByMachine } from '../../gates/dependencies.ts';
-import { hasAmpleBackupSpace } from '../../gates/guest-backup.ts';
+import { guestToMachineIdentity, listStoragesServedByMachine } from '../../gates/disruption/dependencies.ts';
+import { hasAmpleBackupSpace } from '../../gates/backups/guest-backup.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';

@@ -2,7 +2,7 @@
 import { AlertmanagerClient } from '../../clients/alertmanager/api.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
-import { listBlockingAlerts } from '../../gates/alerts.ts';
+import { listBlockingAlerts } from '../../gates/alertmanager/alerts.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { AlertmanagerFacts, DesiredSilence } from '../../model/run/silence.ts';
 import type { Runtime } from '../runtime.ts';

@@ -6,7 +6,7 @@
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getMachineSshTarget } from '../../config/machine-settings.ts';
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
-import { buildSilences, getSilenceLeaseMs, hidesDisruptionAlert, planSilenceChanges } from '../../gates/silences.ts';
+import { buildSilences, getSilenceLeaseMs, hidesDisruptionAlert, planSilenceChanges } from '../../gates/alertmanager/silences.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';

@@ -1,6 +1,6 @@
 /** Handles the "after" commands that are due, but have left the configuration, which is the only place that has their arguments. */
 import type { HookConfig } from '../../config/sections/hooks.ts';
-import { hasAfterHookFailed } from '../../gates/hooks.ts';
+import { hasAfterHookFailed } from '../../gates/run-control/hooks.ts';
 import { formatHookTitle, type HookCall } from '../../model/run/hook.ts';
 import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';

@@ -1,7 +1,7 @@
 /** Works out which hooks a plan will run. */
 import type { Config } from '../../config/schema.ts';
-import { listMachinesDisruptedByStep } from '../../gates/disrupted-machines.ts';
-import { callsWholeRunHooks, doesHookApply } from '../../gates/hooks.ts';
+import { listMachinesDisruptedByStep } from '../../gates/disruption/disrupted-machines.ts';
+import { callsWholeRunHooks, doesHookApply } from '../../gates/run-control/hooks.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Plan } from '../../model/plan/plan.ts';

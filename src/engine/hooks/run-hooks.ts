@@ -14,7 +14,7 @@ import {
   findHookProgramProblem,
   hasHookConsented,
   judgeHookResult,
-} from '../../gates/hooks.ts';
+} from '../../gates/run-control/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import {
   countResumedPauses,

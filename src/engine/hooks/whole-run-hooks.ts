@@ -1,5 +1,5 @@
 /** Runs the hooks that are configured with `for: run`, at the start and at the end of a run. */
-import { callsWholeRunHooks } from '../../gates/hooks.ts';
+import { callsWholeRunHooks } from '../../gates/run-control/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { formatHookRecordTitle, formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';

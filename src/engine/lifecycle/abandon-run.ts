@@ -28,7 +28,7 @@ import { executeStep } from '../steps/execute-step.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
-import { needsUndo } from '../../gates/postponement.ts';
+import { needsUndo } from '../../gates/run-control/postponement.ts';
 import { PauseError, type Postponement } from '../../model/run/pause.ts';
 import { formatCauseWithoutAdvice, toNoteFields } from '../../model/run/cause.ts';
 

@@ -1,7 +1,7 @@
 /** Begins a new run: waits for its admission, takes the cluster lock and writes the first journal entry. */
 import { clusterLockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { PauseError } from '../../model/run/pause.ts';

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { runQueries } from '../../clients/core/query.ts';
 import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd.ts';
 import { rebootUnitName } from '../../clients/linux/unit-names.ts';
-import type { RunTrigger } from '../../gates/admission.ts';
+import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';

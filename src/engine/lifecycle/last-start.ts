@@ -3,7 +3,7 @@
  * instead. Each schedule has its own record, so that a nightly run does not hide why a monthly one was refused.
  */
 import { z } from 'zod';
-import type { RunTrigger } from '../../gates/admission.ts';
+import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { maskOldDocument } from '../../compat/old-documents.ts';
 import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';

@@ -1,5 +1,5 @@
 /** Keeps a run away from what the paused runs reserve, and tells those what has happened while they were paused. */
-import { toReservedSkip } from '../../gates/reservations.ts';
+import { toReservedSkip } from '../../gates/run-control/reservations.ts';
 import { isNodeExcluded } from '../../config/node-settings.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import type { Reservation } from '../../model/run/reservation.ts';

@@ -1,5 +1,5 @@
 /** Offers a rollback when proxroll's own node has rebooted into a new kernel and then cannot reach the cluster. */
-import { formatKernelRollbackAdvice } from '../../gates/failed-kernels.ts';
+import { formatKernelRollbackAdvice } from '../../gates/kernels/failed-kernels.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { PauseReason } from '../../model/run/pause.ts';

@@ -1,5 +1,5 @@
 /** Ends a timer's run at an obstacle. Once that is journaled, every later process only completes the end. */
-import { mayPostponeRun } from '../../gates/postponement.ts';
+import { mayPostponeRun } from '../../gates/run-control/postponement.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import type { RunEvent } from '../../model/run/event.ts';

@@ -1,6 +1,6 @@
 /** Continues a run that has a journal: waits for the cluster, takes its lock and journals the resumption. */
 import { isDeepStrictEqual } from 'node:util';
-import { mayIgnoreMaintenanceWindows } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { getStepKindWithoutStage, type StepName } from '../../model/plan/step.ts';

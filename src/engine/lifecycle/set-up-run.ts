@@ -2,7 +2,7 @@
 import { toStoredStageName } from '../../config/old-spellings/names.ts';
 import { applyPurposeSettings } from '../../config/purpose-settings.ts';
 import { applyRunSchedule } from '../../config/schedules.ts';
-import { mayIgnoreMaintenanceWindows, type RunTrigger, type UnfinishedRun } from '../../gates/admission.ts';
+import { mayIgnoreMaintenanceWindows, type RunTrigger, type UnfinishedRun } from '../../gates/admission/admission.ts';
 import type { RunSpec } from '../../model/run/run-spec.ts';
 import { withApprovedVersions } from '../planning/approved-versions.ts';
 import { withKernelPolicy } from '../planning/kernel-policy.ts';

@@ -1,7 +1,7 @@
 /** Decides what a start of the service does. `start-or-resume.ts` reads the facts, and carries the decision out. */
 import { findSchedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import { admitRun } from '../../gates/admission.ts';
+import { admitRun } from '../../gates/admission/admission.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';

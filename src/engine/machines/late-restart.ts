@@ -9,7 +9,7 @@ import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';
-import { admitLateRestart } from '../../gates/plan-revision.ts';
+import { admitLateRestart } from '../../gates/admission/plan-revision.ts';
 import type { MachinePlan, SkipReason } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { formatManualRestartAdvice, formatStageRestartCommand, type RestartNeed } from '../../model/restart-need.ts';

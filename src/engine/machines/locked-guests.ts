@@ -2,7 +2,7 @@
  * Keeps a locked guest from holding up the others. It goes to the end of its stage, and is then waited for as long as its turn still fits
  * into the window and the run. The lock is usually that of a long backup.
  */
-import { getMachineTurnScope } from '../../gates/backup-jobs.ts';
+import { getMachineTurnScope } from '../../gates/backups/backup-jobs.ts';
 import { moveScheduleAdvice } from '../../model/guests/backup-job.ts';
 import { getGuestCliTool, type GuestFacts } from '../../model/guests/guest.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';

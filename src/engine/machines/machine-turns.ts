@@ -2,7 +2,7 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
-import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback.ts';
+import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
@@ -26,7 +26,12 @@ import { estimateMachineTurn } from '../safety/time-left.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../safety/disruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
-import { countsTowardsFailureLimit, findVersionsAtFailureLimit, getFailureLimit, getVersionKey } from '../../gates/failure-limit.ts';
+import {
+  countsTowardsFailureLimit,
+  findVersionsAtFailureLimit,
+  getFailureLimit,
+  getVersionKey,
+} from '../../gates/run-control/failure-limit.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readRecordsBeforeRun } from '../records/record-store.ts';
 import { judgeTurn } from '../records/turn-result.ts';

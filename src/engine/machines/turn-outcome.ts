@@ -1,5 +1,5 @@
 /** Ends a machine's turn, either as a success or, after a step has failed, by undoing its changes. */
-import type { PoolFault } from '../../gates/pool-fault.ts';
+import type { PoolFault } from '../../gates/storage/pool-fault.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';

@@ -5,8 +5,8 @@
  * restarts; and for a machine whose turn was paused or falls into a later window.
  */
 import assert from 'node:assert/strict';
-import { admitPlanRevision, type PlanRevisionRequest } from '../../gates/plan-revision.ts';
-import type { PlanWidening } from '../../gates/plan-differences.ts';
+import { admitPlanRevision, type PlanRevisionRequest } from '../../gates/admission/plan-revision.ts';
+import type { PlanWidening } from '../../gates/admission/plan-differences.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';

@@ -1,5 +1,5 @@
 /** Stores which plan an administrator has approved for each schedule. */
-import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gates/admission.ts';
+import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';

@@ -1,7 +1,7 @@
 /** Reads the owner's backup jobs, and finds those that a plan's turns could disturb. */
 import { tryQuery } from '../../clients/core/query.ts';
 import { backupJobsQuery, type BackupJobSelection } from '../../clients/proxmox/pvesh.ts';
-import { getMachineTurnScope, getNodeTurnScope, isJobAffected } from '../../gates/backup-jobs.ts';
+import { getMachineTurnScope, getNodeTurnScope, isJobAffected } from '../../gates/backups/backup-jobs.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';

@@ -1,7 +1,7 @@
 /** Finds the services and containers that a plan's restarts would end, because nothing starts them at boot. */
 import { runQueries } from '../../clients/core/query.ts';
 import { getMachineSshTarget } from '../../config/machine-settings.ts';
-import { canEnterGuest } from '../../gates/health-baseline.ts';
+import { canEnterGuest } from '../../gates/machine-health/health-baseline.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isEndedByRestart, listKnownWorkloads, type EndedWorkloads } from '../../model/health/workload.ts';
 import type { Plan } from '../../model/plan/plan.ts';

@@ -5,7 +5,7 @@ import {
   triggerRequiresPlanApproval,
   type RunTrigger,
   type UnfinishedRun,
-} from '../../gates/admission.ts';
+} from '../../gates/admission/admission.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import {
   addSeriesDecisions,

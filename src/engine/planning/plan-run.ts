@@ -10,7 +10,7 @@ import {
   triggerRequiresPlanApproval,
   type RunTrigger,
   type RunAdmissionVerdict,
-} from '../../gates/admission.ts';
+} from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';

@@ -1,6 +1,6 @@
 /** Holds back the work on nodes while one of the alerts in `alertmanager.wait_for` fires. */
 import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
-import { judgeAlertmanager, judgeAlertsDuringOutage, knowsAllAlerts } from '../../gates/alerts.ts';
+import { judgeAlertmanager, judgeAlertsDuringOutage, knowsAllAlerts } from '../../gates/alertmanager/alerts.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { listGuestsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { readAlertmanagerFacts } from '../alertmanager/connection.ts';

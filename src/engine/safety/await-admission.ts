@@ -8,7 +8,7 @@ import {
   type RunAdmissionRequest,
   type RunTrigger,
   type RunAdmissionVerdict,
-} from '../../gates/admission.ts';
+} from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/cluster/hold.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
@@ -27,14 +27,14 @@ import { savePlanByDigest } from '../planning/saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import { getConfiguredWindowStatus } from './time-left.ts';
 import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../steps/wait.ts';
-import { listRequestedAcceptances } from '../../gates/acceptance.ts';
+import { listRequestedAcceptances } from '../../gates/admission/acceptance.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { selectRecentRefreshes } from '../planning/recent-refreshes.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { limitRuntime } from '../planning/node-limits.ts';
-import { findUnapprovedNodeLimit, hasWorkDespiteLimit } from '../../gates/approval-coverage.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit } from '../../gates/admission/approval-coverage.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */

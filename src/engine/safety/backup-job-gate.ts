@@ -1,8 +1,8 @@
 /** Holds a turn back while a backup job of the owner is running or due. When the time for waiting is used up, the turn goes ahead. */
 import { tryQuery } from '../../clients/core/query.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
-import { findBackupConflict, getRemainingWaitMs, isJobAffected, schedulerLagMs, trackBackupJob } from '../../gates/backup-jobs.ts';
-import type { BackupConflict, TrackedBackupJob, TurnScope } from '../../gates/backup-jobs.ts';
+import { findBackupConflict, getRemainingWaitMs, isJobAffected, schedulerLagMs, trackBackupJob } from '../../gates/backups/backup-jobs.ts';
+import type { BackupConflict, TrackedBackupJob, TurnScope } from '../../gates/backups/backup-jobs.ts';
 import { formatBackupJob } from '../../model/guests/backup-job.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { formatDuration } from '../../model/text/format.ts';

@@ -1,5 +1,5 @@
 /** Collects the one baseline of each machine that the run has disrupted, and turns it into the probes that the recovery gate waits for. */
-import { mergeBaselines } from '../../gates/health-baseline.ts';
+import { mergeBaselines } from '../../gates/machine-health/health-baseline.ts';
 import { isVmidReused } from '../../model/guests/guest.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';

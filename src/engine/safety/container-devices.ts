@@ -2,7 +2,7 @@
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
 import { deviceNumberQuery } from '../../clients/linux/devices.ts';
 import { guestConfigsQuery } from '../../clients/proxmox/guests/guest-config.ts';
-import { findDeviceRegression, listBoundDevicePaths } from '../../gates/container-devices.ts';
+import { findDeviceRegression, listBoundDevicePaths } from '../../gates/machine-health/container-devices.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import type { DeviceBaseline, MachineBaseline } from '../../model/run/health.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../run-context.ts';

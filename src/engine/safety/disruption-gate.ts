@@ -1,5 +1,5 @@
 /** Asks the disruption gate whether anything depends on the machines that a step takes down. */
-import { assessMachineDowntime, type MachineDependency } from '../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../gates/disruption/disruption.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';

@@ -7,7 +7,7 @@
  * silences must therefore check the journal for what it has already done.
  */
 import type { Config } from '../../config/schema.ts';
-import { listMachinesDisruptedByStep, toDisruptedGuest } from '../../gates/disrupted-machines.ts';
+import { listMachinesDisruptedByStep, toDisruptedGuest } from '../../gates/disruption/disrupted-machines.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { getStepKindWithoutStage, isMachineStep, type Step } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';

@@ -1,5 +1,5 @@
 /** Runs a final health check on everything that the run has touched. */
-import { listDownNodesAndGuests } from '../../gates/recovery.ts';
+import { listDownNodesAndGuests } from '../../gates/machine-health/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';

@@ -5,8 +5,8 @@ import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { guestAgentPingQuery } from '../../clients/proxmox/guests/agent-ping.ts';
 import { excludeOtherMachinesAddresses, getGuestSettings, getMachineSshTarget } from '../../config/machine-settings.ts';
-import { canEnterGuest, isGuestEnrolled } from '../../gates/health-baseline.ts';
-import type { ProbeResult, Regression } from '../../gates/recovery.ts';
+import { canEnterGuest, isGuestEnrolled } from '../../gates/machine-health/health-baseline.ts';
+import type { ProbeResult, Regression } from '../../gates/machine-health/recovery.ts';
 import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../model/guests/guest.ts';
 import { describeUrl } from '../../model/secrets/public-form.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -27,7 +27,7 @@ import { listDeviceRegressions, readDeviceBaselines } from './container-devices.
 import { findServedResourceRegressions, readServedResources, readUsedShares } from './served-resources.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from './service-probes.ts';
 import { compareSystemWithBaseline, readSystemBaseline, type SystemReading } from './system-health.ts';
-import { servesSmb } from '../../gates/file-servers.ts';
+import { servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { ServerAddress } from '../../ports/net.ts';
 
 /** This name is stored in journals, so it must not change. */

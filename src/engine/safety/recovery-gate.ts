@@ -1,9 +1,9 @@
 /** Records what works in each guest before its restart, and holds the run until everything that it has disrupted works as before. */
-import { findPostRestartHealthProblem, type ProbeResult, type Regression } from '../../gates/recovery.ts';
-import { defaultVoteLossDelayMs } from '../../gates/routers.ts';
+import { findPostRestartHealthProblem, type ProbeResult, type Regression } from '../../gates/machine-health/recovery.ts';
+import { defaultVoteLossDelayMs } from '../../gates/disruption/routers.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { getGuestSettings } from '../../config/machine-settings.ts';
-import { isGuestEnrolled } from '../../gates/health-baseline.ts';
+import { isGuestEnrolled } from '../../gates/machine-health/health-baseline.ts';
 import { isKnownToBeRunning, type GuestFacts } from '../../model/guests/guest.ts';
 import {
   describeInterruption,
@@ -21,7 +21,7 @@ import { isTransientError } from '../steps/transient-errors.ts';
 import { buildRecoveryTargets, listNodeBaselines, listRunBaselines, toMachineBaseline } from './baselines.ts';
 import { takeGuestBaseline, type ShareServerLocator } from './health-probes.ts';
 import { readServedResources } from './served-resources.ts';
-import type { MachineIdentity } from '../../gates/dependencies.ts';
+import type { MachineIdentity } from '../../gates/disruption/dependencies.ts';
 import { minutesToMs } from '../steps/step-limits.ts';
 import { defaultMaxPollMs, waitForDuration, waitUntil, type PollResult, type Wait } from '../steps/wait.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';

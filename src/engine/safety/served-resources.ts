@@ -8,8 +8,12 @@ import {
   listStoragesProvidedByMachine,
   providesQuorumVote,
   type MachineIdentity,
-} from '../../gates/dependencies.ts';
-import { listServedResourceRegressions, type NodeUseObservation, type ServedResourceRegression } from '../../gates/health-baseline.ts';
+} from '../../gates/disruption/dependencies.ts';
+import {
+  listServedResourceRegressions,
+  type NodeUseObservation,
+  type ServedResourceRegression,
+} from '../../gates/machine-health/health-baseline.ts';
 import { listGuestShares } from '../../model/cluster/mounts.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';

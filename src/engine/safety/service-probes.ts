@@ -1,6 +1,6 @@
 /** Probes a machine's services from outside: the configured `checks`, and DNS if the machine serves it. */
 import { isDnsServerResponding, probeServiceAndGetFailure } from '../../clients/linux/service-check.ts';
-import type { ProbeResult } from '../../gates/recovery.ts';
+import type { ProbeResult } from '../../gates/machine-health/recovery.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../model/network/service-check.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Ports } from '../../ports/ports.ts';

@@ -2,7 +2,7 @@
  * Decides when a step may act: no request to pause or cancel, an open maintenance window, an admitted plan, no blocking alert, healthy
  * nodes, and the consent of the hooks and the disruption gate. A wait makes the other answers stale, so all are asked again after it.
  */
-import { getStepConditions, type StepConditions, type StepSituation } from '../../gates/step-conditions.ts';
+import { getStepConditions, type StepConditions, type StepSituation } from '../../gates/run-control/step-conditions.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';

@@ -10,7 +10,11 @@ import {
   listeningPortsQuery,
 } from '../../clients/linux/os-facts.ts';
 import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd.ts';
-import { listMissingNofailShares, listNameResolutionRegressions, listSystemRegressions } from '../../gates/health-baseline.ts';
+import {
+  listMissingNofailShares,
+  listNameResolutionRegressions,
+  listSystemRegressions,
+} from '../../gates/machine-health/health-baseline.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { SystemBaseline } from '../../model/run/health.ts';

@@ -1,7 +1,7 @@
 /** Decides which schedule a run belongs to, and whether that run holds up the schedules. */
 import { hasNamedSchedules, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import { pausedRunNeedsOperator } from '../../gates/admission.ts';
+import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import type { HoldingRun } from '../../model/run/schedule-status.ts';

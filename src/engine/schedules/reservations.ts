@@ -1,6 +1,6 @@
 /** Applies the reservation gate to stored runs: which may begin or continue beside a paused one. */
 import { listSelectingKeys } from '../../config/guest-patching.ts';
-import { listReservedWork } from '../../gates/reservations.ts';
+import { listReservedWork } from '../../gates/run-control/reservations.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
 import { listChangedNodes, listUnverifiedNodes } from '../journal/changed-nodes.ts';

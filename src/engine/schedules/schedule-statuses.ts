@@ -1,7 +1,7 @@
 /** Reads the state of each schedule. `proxroll status`, the web UI and the metrics all show this answer. */
 import { applyRunSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import { triggerRequiresPlanApproval } from '../../gates/admission.ts';
+import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp, isScheduleStale, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';

@@ -2,7 +2,7 @@
 import { tryQuery } from '../../clients/core/query.ts';
 import { timerDelayQuery } from '../../clients/linux/timer-schedule.ts';
 import { findSchedule, hasNamedSchedules } from '../../config/schedules.ts';
-import type { RunTrigger } from '../../gates/admission.ts';
+import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { isHeldAt } from '../../model/cluster/hold.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';

@@ -2,7 +2,7 @@
  * Executes one step. Every change goes through the same sequence: wait until the step is allowed, journal its start, act, wait until its
  * goal is reached, and journal its end. A step that an earlier process began is repeated only if a probe shows that it did not take effect.
  */
-import type { StepSituation } from '../../gates/step-conditions.ts';
+import type { StepSituation } from '../../gates/run-control/step-conditions.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import type { Step } from '../../model/plan/step.ts';

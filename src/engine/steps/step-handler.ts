@@ -1,5 +1,5 @@
 /** Defines the contract between the step executor and the stages, which implement one handler for each kind of step. */
-import type { MachineDependency } from '../../gates/disruption.ts';
+import type { MachineDependency } from '../../gates/disruption/disruption.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepKindProperties } from '../../model/plan/step-traits.ts';
 import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';

@@ -1,8 +1,8 @@
 /** Compares what the cluster reports about a node's storages and Ceph daemons with its baseline. */
 import { formatCephDaemon, type CephDaemon, type PresentCephFacts } from '../../model/cluster/ceph.ts';
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';
-import { listCephDaemonProblems, listExpendableCephDaemons } from '../ceph-recovery.ts';
-import { isStorageOutageUnrelatedToReboot } from '../recovery.ts';
+import { listCephDaemonProblems, listExpendableCephDaemons } from '../ceph/ceph-recovery.ts';
+import { isStorageOutageUnrelatedToReboot } from '../machine-health/recovery.ts';
 import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
 
 export function compareStorages(question: NodeHealthQuestion): readonly Difference[] {

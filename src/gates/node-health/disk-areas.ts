@@ -3,7 +3,7 @@ import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../model/cluster/node.ts';
 import type { RedundantStorageFacts, VolumeBaseline } from '../../model/cluster/storage-redundancy.ts';
 import { knownValue } from '../../model/query-result.ts';
-import { listRedundancyShortfalls } from '../storage-redundancy.ts';
+import { listRedundancyShortfalls } from '../storage/storage-redundancy.ts';
 import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
 
 export function comparePools(question: NodeHealthQuestion, readings: NodeReadings): readonly Difference[] {

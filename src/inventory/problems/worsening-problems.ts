@@ -1,6 +1,6 @@
 /** Keeps a problem open for each node that got worse on a new kernel, or may have. */
 import type { Config } from '../../config/schema.ts';
-import { listNodeVerdicts } from '../../gates/open-damage.ts';
+import { listNodeVerdicts } from '../../gates/node-health/open-damage.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';

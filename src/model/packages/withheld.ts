@@ -22,7 +22,7 @@ export interface WithholdingFacts {
   /** The result of `getRejectionScope`. */
   readonly machine: string;
   readonly rejections: readonly Rejection[];
-  /** The kernels that wait for the timer or the lead node; see `gates/kernel-series.ts` and `gates/lead-node.ts`. */
+  /** The kernels that wait for the timer or the lead node; see `gates/kernels/kernel-series.ts` and `gates/kernels/lead-node.ts`. */
   readonly waitingKernels?: readonly WithheldVersion[];
 }
 

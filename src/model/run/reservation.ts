@@ -1,4 +1,4 @@
-/** What an unfinished run keeps other runs away from. `src/gates/reservations.ts` decides it. */
+/** What an unfinished run keeps other runs away from. `src/gates/run-control/reservations.ts` decides it. */
 import type { HoldingRun } from './schedule-status.ts';
 
 export interface ReservedWork {

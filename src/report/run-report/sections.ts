@@ -13,7 +13,7 @@ import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
 import { formatCveIds, type MachineCveResult } from '../../model/cves/run-results.ts';
-import { judgeHookResult } from '../../gates/hooks.ts';
+import { judgeHookResult } from '../../gates/run-control/hooks.ts';
 import { describeHookResult, formatHookTitle } from '../../model/run/hook.ts';
 import { omitRepeatedWarnings } from '../../engine/journal/run-state.ts';
 

@@ -14,8 +14,8 @@ import { clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
 import { optionalQuery, runQueries } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
-import { mayInstallOtherPackages } from '../../gates/plan-revision.ts';
-import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
+import { mayInstallOtherPackages } from '../../gates/admission/plan-revision.ts';
+import { findReleaseUpgrades } from '../../gates/admission/release-upgrade.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import {
   isPackageSubset,

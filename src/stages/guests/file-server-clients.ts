@@ -4,7 +4,7 @@ import { getHostShell, type RunContext } from '../../engine/run-context.ts';
 import { getTimeLeftMs } from '../../engine/safety/time-left.ts';
 import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
-import { servesSmb } from '../../gates/file-servers.ts';
+import { servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { formatShortList } from '../../model/text/format.ts';

@@ -5,7 +5,7 @@ import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { resolvePackageListTime } from '../../model/inventory/merge.ts';
 import { explainStalePackageLists } from '../../model/inventory/status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isGuestEnrolled } from '../../gates/health-baseline.ts';
+import { isGuestEnrolled } from '../../gates/machine-health/health-baseline.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Runtime } from '../../engine/runtime.ts';

@@ -6,7 +6,7 @@ import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { readGuestsStoredOnMachine } from '../os-patching/steps/dependencies.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
 import { selectGuestsToPatch } from './select-guests.ts';
-import { servesSmbOrNfs } from '../../gates/file-servers.ts';
+import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from './file-server-clients.ts';
 import { mapPackageSteps } from '../../model/packages/package-manager.ts';
 

@@ -4,7 +4,7 @@ import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../../config/machine-settings.ts';
-import { listStoragesServedByMachine } from '../../gates/dependencies.ts';
+import { listStoragesServedByMachine } from '../../gates/disruption/dependencies.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';

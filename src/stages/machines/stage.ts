@@ -26,7 +26,7 @@ import {
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
 import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
 import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
-import { servesSmbOrNfs } from '../../gates/file-servers.ts';
+import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';
 import { mapPackageSteps } from '../../model/packages/package-manager.ts';
 
 const name = 'machines';

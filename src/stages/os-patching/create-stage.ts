@@ -1,8 +1,8 @@
 /** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
 import { excludeOtherMachinesAddresses, getGuestCleanUpMode } from '../../config/machine-settings.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
-import { providesQuorumVote } from '../../gates/dependencies.ts';
-import { listNodesRoutedToQdevice } from '../../gates/routers.ts';
+import { providesQuorumVote } from '../../gates/disruption/dependencies.ts';
+import { listNodesRoutedToQdevice } from '../../gates/disruption/routers.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../model/packages/package-set.ts';
@@ -56,9 +56,9 @@ import { readPatchHistory, type PatchHistory } from './withhold-updates.ts';
 import { findLastLockWait, readForeignLock } from './steps/guest-lock.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
-import { findDependentReservation, toReservedSkip } from '../../gates/reservations.ts';
+import { findDependentReservation, toReservedSkip } from '../../gates/run-control/reservations.ts';
 import { skipReservedMachines } from './reserved-machines.ts';
-import { isRestartApproved } from '../../gates/approval-coverage.ts';
+import { isRestartApproved } from '../../gates/admission/approval-coverage.ts';
 import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 import { packageManagerDrivers } from './package-managers/index.ts';

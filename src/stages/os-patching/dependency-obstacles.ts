@@ -1,13 +1,13 @@
 /** Decides whether a machine must be skipped because the cluster or its guests cannot do without it. The plan and the inventory both ask. */
 import type { Config } from '../../config/schema.ts';
-import { guestToMachineIdentity, providesQuorumVote } from '../../gates/dependencies.ts';
-import { formatNodeConnections, listNodeConnectionsThroughGuest } from '../../gates/routers.ts';
+import { guestToMachineIdentity, providesQuorumVote } from '../../gates/disruption/dependencies.ts';
+import { formatNodeConnections, listNodeConnectionsThroughGuest } from '../../gates/disruption/routers.ts';
 import {
   describeUnidentifiedStorage,
   listStoragesPossiblyServed,
   mayServeUnidentifiedStorage,
   suggestNamingStorageServer,
-} from '../../gates/unidentified-storages.ts';
+} from '../../gates/storage/unidentified-storages.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { formatList } from '../../model/text/format.ts';

@@ -7,7 +7,7 @@ import {
   hostRefersToMachine,
   type MachineIdentity,
   type StorageTopology,
-} from '../../gates/dependencies.ts';
+} from '../../gates/disruption/dependencies.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 
 export interface MachineNetworkIdentity extends MachineIdentity {

@@ -38,7 +38,7 @@ import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../clients/apt/
 import { guestStatusQuery } from '../../clients/proxmox/guests/qm-pct.ts';
 import { optionalQuery, runQueries, tryQuery } from '../../clients/core/query.ts';
 import { findGuestConfigByVmid } from '../../config/guest-patching.ts';
-import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
+import { findReleaseUpgrades } from '../../gates/admission/release-upgrade.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { selectSecurityUpdates, type PackageSet, findUnexpectedPackageRemovals } from '../../model/packages/package-set.ts';
@@ -75,7 +75,7 @@ import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { simulateWithPins } from '../../clients/apt/withheld-updates.ts';
 import { damagedRejectionsAdvice } from '../../model/packages/rejection-text.ts';
 import { continueKernelPolicy } from '../../engine/planning/kernel-policy.ts';
-import { listSeriesPins } from '../../gates/kernel-series.ts';
+import { listSeriesPins } from '../../gates/kernels/kernel-series.ts';
 import { addKernelSeriesChange } from '../../model/cluster/kernel-waits.ts';
 import { readKernelSeriesChange } from './kernel-series.ts';
 import { limitToApprovedVersions } from '../../clients/apt/approved-updates.ts';

@@ -1,7 +1,7 @@
 /** Applies the wait for a new kernel series to a machine with Proxmox's kernels, such as a backup server. */
 import { measureMsSinceFirstSeen } from '../../engine/first-seen.ts';
 import type { Runtime } from '../../engine/runtime.ts';
-import { decideKernelSeries, findNewKernelSeries } from '../../gates/kernel-series.ts';
+import { decideKernelSeries, findNewKernelSeries } from '../../gates/kernels/kernel-series.ts';
 import { listProxmoxKernelReleases } from '../../model/cluster/kernel-waits.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 import { getRejectionScope } from '../../model/packages/rejection.ts';

@@ -1,6 +1,6 @@
 /** Decides once, while planning, whether a guest gets a snapshot, a backup or neither before its software changes. */
 import type { Runtime } from '../../engine/runtime.ts';
-import type { MachineIdentity } from '../../gates/dependencies.ts';
+import type { MachineIdentity } from '../../gates/disruption/dependencies.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
@@ -12,7 +12,7 @@ import type { PatchableMachineInspection } from './inspection.ts';
 import type { MachineToPatch } from './machine.ts';
 import { findSnapshotObstacle } from './rollback/snapshot-support.ts';
 import { readZfsSnapshots } from './rollback/zfs-volumes.ts';
-import { hasExternalSnapshots } from '../../gates/zfs-rollback.ts';
+import { hasExternalSnapshots } from '../../gates/rollback/zfs-rollback.ts';
 import { listGuestStorages } from './pools/read-pools.ts';
 import { findSnapshotSpaceShortage } from './pools/snapshot-space.ts';
 import { readUpgradeWriteBytes } from './pools/upgrade-writes.ts';

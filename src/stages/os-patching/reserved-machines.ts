@@ -1,5 +1,5 @@
 /** Takes the machines that a paused run has reserved out of a stage's selection. */
-import { findMachineReservation, toReservedSkip } from '../../gates/reservations.ts';
+import { findMachineReservation, toReservedSkip } from '../../gates/run-control/reservations.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';

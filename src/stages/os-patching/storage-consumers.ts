@@ -1,7 +1,7 @@
 /** Decides whether the guests that need a machine for their storage keep it from being patched. */
 import type { Config } from '../../config/schema.ts';
-import { guestToMachineIdentity, listGuestsUsingMachineStorage, type MachineIdentity } from '../../gates/dependencies.ts';
-import { describeStorageRole } from '../../gates/storage-role.ts';
+import { guestToMachineIdentity, listGuestsUsingMachineStorage, type MachineIdentity } from '../../gates/disruption/dependencies.ts';
+import { describeStorageRole } from '../../gates/storage/storage-role.ts';
 import { findLockingTask, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getEffectiveGuestPolicy } from '../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, getGuestCliTool, type GuestFacts } from '../../model/guests/guest.ts';

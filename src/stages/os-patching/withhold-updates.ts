@@ -3,7 +3,7 @@
  *
  * These pins are decided while planning, and each kind has its own end:
  * - A part of a set that was rolled back waits until it passes a retry or has a new version (`model/packages/failed-sets.ts`).
- * - A version that has broken several machines waits until their damage or their rejections end (`gates/failure-limit.ts`).
+ * - A version that has broken several machines waits until their damage or their rejections end (`gates/run-control/failure-limit.ts`).
  * - What only a broken repository offers waits until a refresh succeeds.
  */
 import type { HostShell } from '../../clients/core/command.ts';
@@ -17,7 +17,7 @@ import {
   getVersionKey,
   isRejectionOfGoneGuest,
   listFixesOnTrial,
-} from '../../gates/failure-limit.ts';
+} from '../../gates/run-control/failure-limit.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { markChangesNamingCves } from '../../model/cves/security-selection.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';

@@ -13,7 +13,7 @@ import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
 import { verifyGuestsAfterRun } from './rollout/final-guest-check.ts';
 import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.ts';
 import { planAptRefreshSteps } from './rollout/waves.ts';
-import { applyAcceptances, type AcceptingCommand } from '../../gates/acceptance.ts';
+import { applyAcceptances, type AcceptingCommand } from '../../gates/admission/acceptance.ts';
 import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
 import { deferRebootBlockers } from './checks/rollback-checks.ts';
 import { resolveRollback } from './rollback/resolve.ts';

@@ -1,7 +1,7 @@
 /**
  * Works out whether restarting a network device would cut nodes off from each other, or guests off from their disks. Nothing here does I/O.
  */
-import { listStorageServers, listStoragesUsedByGuest } from '../../gates/dependencies.ts';
+import { listStorageServers, listStoragesUsedByGuest } from '../../gates/disruption/dependencies.ts';
 import { isKnownToBeRunning, formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { filterAddressesInNetwork } from '../../model/network/address.ts';
 import { listUpstreamDevices } from '../../model/network/network-device.ts';

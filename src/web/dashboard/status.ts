@@ -1,7 +1,7 @@
 /** Derives the status for dashboards from the same runs, problems and inventory as `proxroll status`. */
 import { getRunOutcome } from '../../engine/journal/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { pausedRunNeedsOperator } from '../../gates/admission.ts';
+import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { assessInventory, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { startOrResumeRun } from '../../../src/engine/lifecycle/start-or-resume.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
-import type { RunTrigger } from '../../../src/gates/admission.ts';
+import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import { EngineHarness } from '../harness.ts';
 
 /** Prepares a new run on an empty state folder. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
 import { decideStart, type StartDecision, type StartFacts, type StartRequest } from '../../../src/engine/lifecycle/start-decision.ts';
-import type { OperatorTrigger } from '../../../src/gates/admission.ts';
+import type { OperatorTrigger } from '../../../src/gates/admission/admission.ts';
 import type { RollbackHandover } from '../../../src/model/run/handover.ts';
 import type { PauseCode } from '../../../src/model/run/pause.ts';
 import { config } from '../../builders/cluster.ts';

@@ -5,7 +5,7 @@ import { readResumeMarker, writeResumeMarker } from '../../../src/engine/journal
 import type { RunOptions } from '../../../src/engine/lifecycle/execute-run.ts';
 import { admitHandover, completeInterruptedHandover, findRunAwaitingRollback } from '../../../src/engine/lifecycle/take-over.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
-import type { OperatorTrigger } from '../../../src/gates/admission.ts';
+import type { OperatorTrigger } from '../../../src/gates/admission/admission.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { RollbackHandover } from '../../../src/model/run/handover.ts';

@@ -8,7 +8,7 @@ import {
   withApprovedVersions,
 } from '../../../src/engine/planning/approved-versions.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
-import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission.ts';
+import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
 import { createApprovalPin } from '../../../src/model/packages/approved-versions.ts';
 import type { PackageSet, WithheldUpdate } from '../../../src/model/packages/package-set.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { saveApproval } from '../../../src/engine/planning/approval.ts';
 import { continueKernelPolicy, withKernelPolicy } from '../../../src/engine/planning/kernel-policy.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
-import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission.ts';
+import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
 import type { KernelDecisions, KernelWaitPolicy } from '../../../src/model/cluster/kernel-waits.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { clusterState, packageSet } from '../../builders/cluster.ts';

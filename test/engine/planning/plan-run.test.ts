@@ -5,7 +5,7 @@ import { readApproval, saveApproval } from '../../../src/engine/planning/approva
 import { deleteUsedApproval, planAndAdmitRun, RunStartRefusedError } from '../../../src/engine/planning/plan-run.ts';
 import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
 import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
-import type { RunTrigger } from '../../../src/gates/admission.ts';
+import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';

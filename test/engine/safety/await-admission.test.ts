@@ -8,7 +8,7 @@ import { findPlanByDigest, readNewestFullPlan, savePlanByDigest } from '../../..
 import type { PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
 import { waitUntilRunMayStart, type RunStartDecision } from '../../../src/engine/safety/await-admission.ts';
 import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
-import type { RunTrigger } from '../../../src/gates/admission.ts';
+import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { EngineHarness } from '../harness.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readClusterHoldForScheduledRun } from '../../../src/engine/safety/cluster-hold.ts';
-import type { RunTrigger } from '../../../src/gates/admission.ts';
+import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import { EngineHarness } from '../harness.ts';
 
 const path = '/etc/proxroll/maintenance';

@@ -4,7 +4,7 @@ import { singleNodeWorld } from '../../../sim/world/presets.ts';
 import type { GuestSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import { findServedResourceRegressions, readServedResources, readUsedShares } from '../../../src/engine/safety/served-resources.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/steps/transient-errors.ts';
-import type { MachineIdentity } from '../../../src/gates/dependencies.ts';
+import type { MachineIdentity } from '../../../src/gates/disruption/dependencies.ts';
 import type { NodeResourceUse, ServedResources } from '../../../src/model/run/health.ts';
 import { EngineHarness } from '../harness.ts';
 

@@ -20,7 +20,7 @@ import {
   buildPackageSet,
   buildTestPlan,
 } from '../../builders/plans.ts';
-import { listUnapprovedWork } from '../../../src/gates/approval-coverage.ts';
+import { listUnapprovedWork } from '../../../src/gates/admission/approval-coverage.ts';
 
 const isCoveredWithOtherUpdates = (approved: Plan, plan: Plan) =>
   listUnapprovedWork(approved, plan, { on_repository_change: 'continue' }).length === 0;

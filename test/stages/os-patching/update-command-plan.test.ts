@@ -8,7 +8,7 @@ import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import { planMachinePatching, type MachinePlanInput } from '../../../src/stages/os-patching/plan-machine.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders/cluster.ts';
-import { listUnapprovedWork } from '../../../src/gates/approval-coverage.ts';
+import { listUnapprovedWork } from '../../../src/gates/admission/approval-coverage.ts';
 
 function planMachine(update: string, input: Partial<MachinePlanInput> = {}, name = 'wiki') {
   const machine = { title: name, name, settings: { snapshot: true, checks: [], update } };

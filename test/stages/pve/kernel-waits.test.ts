@@ -5,7 +5,7 @@ import type { NodeSpec } from '../../../sim/world/spec.ts';
 import { saveApproval } from '../../../src/engine/planning/approval.ts';
 import { withKernelPolicy } from '../../../src/engine/planning/kernel-policy.ts';
 import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
-import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission.ts';
+import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { buildUpcomingRunNotification } from '../../../src/notifications/upcoming-run-message.ts';

@@ -4,7 +4,7 @@
  */
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import type { MachineDependency } from '../../../gates/disruption.ts';
+import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';

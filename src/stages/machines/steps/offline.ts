@@ -2,7 +2,7 @@
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
-import type { MachineDependency } from '../../../gates/disruption.ts';
+import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';

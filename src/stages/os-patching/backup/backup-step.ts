@@ -28,7 +28,7 @@ import {
   findRecentBackup,
   findUnusableBackupStorage,
   predictBackup,
-} from '../../../gates/guest-backup.ts';
+} from '../../../gates/backups/guest-backup.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

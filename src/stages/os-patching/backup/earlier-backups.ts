@@ -2,7 +2,7 @@
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
-import { findProtectionShortage } from '../../../gates/guest-backup.ts';
+import { findProtectionShortage } from '../../../gates/backups/guest-backup.ts';
 import { findCopyPileUp } from '../../../gates/guest-copies.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';

@@ -2,7 +2,7 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/dependencies.ts';
+import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import {
   findBackupSpaceShortage,
   findProtectionShortage,
@@ -10,7 +10,7 @@ import {
   findUnusableBackupStorage,
   hasAmpleBackupSpace,
   predictBackup,
-} from '../../../gates/guest-backup.ts';
+} from '../../../gates/backups/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -2,7 +2,7 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/guest-backup.ts';
+import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/backups/guest-backup.ts';
 import { findCopyPileUp } from '../../../gates/guest-copies.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

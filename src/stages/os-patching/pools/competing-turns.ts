@@ -4,7 +4,7 @@
  */
 import { getStepStatus, isUpgradeStep } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { assessPoolSpace } from '../../../gates/pool-space.ts';
+import { assessPoolSpace } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';

@@ -5,7 +5,7 @@ import type { Config } from '../../../config/schema.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isUpgradeStep, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { describeEarlierOverflow, findPoolFault, minPoolFreeBytes, type PoolFault } from '../../../gates/pool-fault.ts';
+import { describeEarlierOverflow, findPoolFault, minPoolFreeBytes, type PoolFault } from '../../../gates/storage/pool-fault.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestDiskStorages } from '../../../model/cluster/mounts.ts';
 import { indexStoragesByNode } from '../../../model/guests/disks.ts';

@@ -6,7 +6,7 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import type { Runtime, StagePlan } from '../../../engine/runtime.ts';
 import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { allocatesOnWrite, assessPoolSpace, type PoolFacts, type PoolVerdict } from '../../../gates/pool-space.ts';
+import { allocatesOnWrite, assessPoolSpace, type PoolFacts, type PoolVerdict } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestDiskStorages } from '../../../model/cluster/mounts.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -5,8 +5,8 @@ import { thinPoolLayoutQuery, thinPoolThresholdQuery, thinPoolUsageQuery } from 
 import { clusterConfigQuery, type ClusterConfig } from '../../../clients/proxmox/cluster/cluster-config.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import type { PoolCondition, PoolState } from '../../../gates/pool-fault.ts';
-import { allocatesOnWrite } from '../../../gates/pool-space.ts';
+import type { PoolCondition, PoolState } from '../../../gates/storage/pool-fault.ts';
+import { allocatesOnWrite } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { ThinPoolLimits, ThinPoolUsage } from '../../../model/cluster/thin-pool.ts';
 import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';

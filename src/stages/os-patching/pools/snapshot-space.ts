@@ -1,7 +1,12 @@
 /** Finds out whether the storages under a guest have room for its snapshot. A guest whose snapshot does not fit gets its backup instead. */
 import type { Runtime } from '../../../engine/runtime.ts';
-import { minPoolFreeBytes } from '../../../gates/pool-fault.ts';
-import { assessPoolSpace, getSnapshotAllocationBytes, mayReservationsExceedPool, type PoolFacts } from '../../../gates/pool-space.ts';
+import { minPoolFreeBytes } from '../../../gates/storage/pool-fault.ts';
+import {
+  assessPoolSpace,
+  getSnapshotAllocationBytes,
+  mayReservationsExceedPool,
+  type PoolFacts,
+} from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { findThinThresholdExcess, type ThinPoolLimits, type ThinPoolUsage } from '../../../model/cluster/thin-pool.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -1,7 +1,7 @@
 /** Estimates what a guest's upgrade will write to the storages under it. */
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
-import { estimateUpgradeWriteBytes } from '../../../gates/pool-space.ts';
+import { estimateUpgradeWriteBytes } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';

@@ -1,8 +1,8 @@
 /** Says what the administrator must do before `qm rollback` or `pct rollback` can work, and can end. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
-import type { RollbackStorageVerdict } from '../../../gates/rollback-storage.ts';
-import { hasExternalSnapshots, listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import type { RollbackStorageVerdict } from '../../../gates/rollback/rollback-storage.ts';
+import { hasExternalSnapshots, listRollbackBlockers } from '../../../gates/rollback/zfs-rollback.ts';
 import { formatZfsSnapshot, isZfsSnapshotNamed, type ZfsSnapshot } from '../../../model/guests/zfs-snapshot.ts';
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

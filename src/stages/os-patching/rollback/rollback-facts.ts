@@ -1,7 +1,12 @@
 /** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
 import { isRolledBackToSnapshot } from '../../../engine/machines/turn-progress.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
-import { decideRollback, maxAutoRollbackSnapshotAgeMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
+import {
+  decideRollback,
+  maxAutoRollbackSnapshotAgeMs,
+  type RollbackDecision,
+  type RollbackRefusal,
+} from '../../../gates/rollback/rollback.ts';
 import { formatDuration, formatUtcMinute } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';

@@ -2,7 +2,7 @@
 import { isRolledBackToSnapshot, isStepOfKind } from '../../../engine/machines/turn-progress.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { isDamageUnchanged } from '../../../gates/rollback.ts';
+import { isDamageUnchanged } from '../../../gates/rollback/rollback.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PauseCode } from '../../../model/run/pause.ts';
 import { getVerificationProgress } from '../verification/progress.ts';

@@ -1,15 +1,15 @@
-/** Asks each storage of a guest whether it can carry a rollback to its end. `gates/rollback-storage.ts` decides. */
+/** Asks each storage of a guest whether it can carry a rollback to its end. `gates/rollback/rollback-storage.ts` decides. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import type { PoolState } from '../../../gates/pool-fault.ts';
-import { getSnapshotAllocationBytes } from '../../../gates/pool-space.ts';
+import type { PoolState } from '../../../gates/storage/pool-fault.ts';
+import { getSnapshotAllocationBytes } from '../../../gates/storage/pool-space.ts';
 import {
   assessRollbackStorages,
   type RollbackRequirement,
   type RollbackStorage,
   type RollbackStorageVerdict,
-} from '../../../gates/rollback-storage.ts';
+} from '../../../gates/rollback/rollback-storage.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { guestSnapshotsQuery } from '../clients/guest-snapshots.ts';

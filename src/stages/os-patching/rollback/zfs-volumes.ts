@@ -1,6 +1,6 @@
 /** Reads what ZFS knows about a guest's volumes. */
 import { tryQuery, type Query } from '../../../clients/core/query.ts';
-import { listRollbackBlockers } from '../../../gates/zfs-rollback.ts';
+import { listRollbackBlockers } from '../../../gates/rollback/zfs-rollback.ts';
 import { formatZfsSnapshot, type ZfsSnapshot } from '../../../model/guests/zfs-snapshot.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

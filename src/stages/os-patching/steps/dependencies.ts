@@ -1,8 +1,8 @@
 /** Finds out what would be disrupted if a guest or another machine were restarted or rolled back now. */
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { providesQuorumVote, type MachineIdentity } from '../../../gates/dependencies.ts';
-import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption.ts';
+import { providesQuorumVote, type MachineIdentity } from '../../../gates/disruption/dependencies.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption/disruption.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';

@@ -12,7 +12,7 @@ import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../
 import { removeSystemdJob, readSystemdJobState, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { readDependenciesDisruptedByRollback } from './dependencies.ts';
 import { refreshMachineConnectionTarget, getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
-import type { MachineDependency } from '../../../gates/disruption.ts';
+import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { NamedGuest } from '../../pve/guest-decisions/situation.ts';
 import { readGuestUptimeS } from '../../pve/migration/observe.ts';

@@ -8,7 +8,7 @@ import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } fro
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/update-command.ts';
+import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/machine-health/update-command.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

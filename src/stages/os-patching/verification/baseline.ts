@@ -1,8 +1,8 @@
 /** Records what is running on a machine before anything changes, and verifies afterwards that it is all running again. */
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { assessMachineDowntime } from '../../../gates/disruption.ts';
-import type { PoolFault } from '../../../gates/pool-fault.ts';
+import { assessMachineDowntime } from '../../../gates/disruption/disruption.ts';
+import type { PoolFault } from '../../../gates/storage/pool-fault.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatShortList, pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';

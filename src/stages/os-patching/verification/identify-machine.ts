@@ -1,6 +1,6 @@
 import { excludeOtherMachinesAddresses, getMachineSshTarget } from '../../../config/machine-settings.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import type { MachineIdentity } from '../../../gates/dependencies.ts';
+import type { MachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';

@@ -2,7 +2,7 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { isDnsServerResponding, nameServersQuery } from '../../../clients/linux/service-check.ts';
 import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
-import type { MachineDependency } from '../../../gates/disruption.ts';
+import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { parseServiceChecks, type ServiceCheck } from '../../../model/network/service-check.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';

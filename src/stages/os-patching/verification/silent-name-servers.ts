@@ -2,7 +2,7 @@
 import { GuestSkippedError } from '../../../engine/machines/skipped-turns.ts';
 import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
-import { mayHaveBrokenNameServer, nameServerStartupMs } from '../../../gates/name-servers.ts';
+import { mayHaveBrokenNameServer, nameServerStartupMs } from '../../../gates/disruption/name-servers.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 
 interface NameServerProbe {

@@ -4,7 +4,7 @@
  */
 import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
 import type { PreflightCheckScope } from '../../../engine/runtime.ts';
-import { isGuestEnrolled } from '../../../gates/health-baseline.ts';
+import { isGuestEnrolled } from '../../../gates/machine-health/health-baseline.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { findReasonsGuestCannotMove } from '../../../model/guests/migration-obstacles.ts';

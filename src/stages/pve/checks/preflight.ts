@@ -38,7 +38,7 @@ import { checkFailedKernels } from './nodes/failed-kernels.ts';
 import { checkWatchedNodes } from './nodes/node-health.ts';
 import { checkCanaries } from './guests/canaries.ts';
 import { checkKernelSeries, checkLeadNode } from './nodes/kernel-waits.ts';
-import { isFindingReserved } from '../../../gates/reservations.ts';
+import { isFindingReserved } from '../../../gates/run-control/reservations.ts';
 import { patchesNodes } from './run-scope.ts';
 import { getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

@@ -1,5 +1,5 @@
 /** Reports the damage of a node that is rolled back. The bad version is the likely cause, so no advice replaces or removes anything. */
-import type { RepairAssessment } from '../../../gates/repair.ts';
+import type { RepairAssessment } from '../../../gates/rollback/repair.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { describeZfsPoolProblem } from '../../../model/cluster/node.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';

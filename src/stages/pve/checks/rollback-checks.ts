@@ -1,5 +1,5 @@
 /** Decides how each check applies to `proxroll rollback`. The bad update may have damaged the node, which must not prevent the repair. */
-import { assessRepair } from '../../../gates/repair.ts';
+import { assessRepair } from '../../../gates/rollback/repair.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { Rollback } from '../../../model/run/rollback.ts';

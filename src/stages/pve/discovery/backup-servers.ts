@@ -7,7 +7,7 @@ import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import { backupJobsQuery } from '../../../clients/proxmox/pvesh.ts';
 import { runQueries, tryQuery } from '../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/disruption/dependencies.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -17,9 +17,9 @@ import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/
 import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 import type { SambaWriter } from '../../../clients/linux/file-shares.ts';
-import type { MachineDependency } from '../../../gates/disruption.ts';
-import { findLatestBaseline } from '../../../gates/file-servers.ts';
-import { canEnterGuest } from '../../../gates/health-baseline.ts';
+import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
+import { findLatestBaseline } from '../../../gates/disruption/file-servers.ts';
+import { canEnterGuest } from '../../../gates/machine-health/health-baseline.ts';
 import { listAwaitedWriters, readSambaWriters } from './samba-writers.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;

@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { errorToUnknownQueryResult } from '../../../clients/core/query.ts';
 import { getKernelBootId } from '../../../clients/linux/host.ts';
-import { findUnexplainedBoots, wasShutDownAt, type WatchedBoots } from '../../../gates/unexplained-boots.ts';
+import { findUnexplainedBoots, wasShutDownAt, type WatchedBoots } from '../../../gates/kernels/unexplained-boots.ts';
 import type { BootFindings, BootHistory } from '../../../model/cluster/boot-history.ts';
 import type { KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

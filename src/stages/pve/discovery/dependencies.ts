@@ -9,10 +9,10 @@ import {
   listUnreadStorageFacts,
   listGuestsUsingMachineStorage,
   type MachineIdentity,
-} from '../../../gates/dependencies.ts';
-import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
-import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../../gates/routers.ts';
-import { listStoragesPossiblyServed } from '../../../gates/unidentified-storages.ts';
+} from '../../../gates/disruption/dependencies.ts';
+import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../gates/disruption/disruption.ts';
+import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdevice } from '../../../gates/disruption/routers.ts';
+import { listStoragesPossiblyServed } from '../../../gates/storage/unidentified-storages.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
@@ -32,7 +32,7 @@ import { listHaServices } from './ha-settled.ts';
 import { isGuestUp, readNodeBootState, withStartedGuests } from './live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
-import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
+import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { readNameServerDependencies, type InterruptionCircumstances } from './name-server-activity.ts';
 import type { Config } from '../../../config/schema.ts';

@@ -44,13 +44,13 @@ import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.t
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { readRejections } from '../../../clients/proxmox/cluster/rejections.ts';
 import { readRecordedTrials, storeKernelRecords, withoutClearedFailures } from './update-trials.ts';
-import { addKernelEvidence } from '../../../gates/kernel-evidence.ts';
+import { addKernelEvidence } from '../../../gates/kernels/kernel-evidence.ts';
 import { addBootFindings } from './node-health.ts';
 import type { LeadNodeDecision } from '../../../model/cluster/kernel-waits.ts';
 import { KernelWaits } from './kernel-waits.ts';
 import { readWithLeadNodeReview } from './lead-node.ts';
 import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
-import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
+import { withShutdownFallbacks } from '../../../gates/drain/shutdown-fallback.ts';
 import { addRunningMachines } from './running-machines.ts';
 import { readRecordSummary } from '../../../engine/records/record-store.ts';
 import { addNamedGuests } from './named-guests.ts';

@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { getKernelBootId } from '../../../clients/linux/host.ts';
 import { readJsonFile } from '../../../engine/json-file.ts';
-import { adoptKernel, listSoakedRecords } from '../../../gates/kernel-soak.ts';
-import { emptyBaseline, withoutKernelErrors } from '../../../gates/watched-nodes.ts';
+import { adoptKernel, listSoakedRecords } from '../../../gates/kernels/kernel-soak.ts';
+import { emptyBaseline, withoutKernelErrors } from '../../../gates/node-health/watched-nodes.ts';
 import { isKernelFault } from '../../../model/cluster/kernel-faults.ts';
 import type { KernelRecord } from '../../../model/cluster/update-trials.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';

@@ -11,12 +11,12 @@ import { pollGuestAndHaState, getClusterSettings } from './observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';
-import { listUnreadStorageFacts } from '../../../gates/dependencies.ts';
+import { listUnreadStorageFacts } from '../../../gates/disruption/dependencies.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { copyKnownDiskSizes } from './disk-sizes.ts';
 import { listNewHaMoves } from './ha-moves.ts';
-import { withShutdownFallbacks } from '../../../gates/shutdown-fallback.ts';
+import { withShutdownFallbacks } from '../../../gates/drain/shutdown-fallback.ts';
 import { addFormerNames } from '../../../model/records/named-guests.ts';
 
 export interface ClusterWithGuests {

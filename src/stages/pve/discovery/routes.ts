@@ -4,7 +4,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import { corosyncNetworkQuery, type CorosyncNetwork } from '../../../clients/proxmox/cluster/corosync-config.ts';
 import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
-import { getVoteLossDelayMs } from '../../../gates/routers.ts';
+import { getVoteLossDelayMs } from '../../../gates/disruption/routers.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { FirstHop, NetworkRoute, RouteDestination } from '../../../model/cluster/routes.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

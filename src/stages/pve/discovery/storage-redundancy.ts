@@ -1,7 +1,7 @@
 /** Collects a node's facts about DRBD, multipath and GlusterFS, and derives the storage part of its health baseline. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { Config } from '../../../config/schema.ts';
-import { buildRedundancyBaseline } from '../../../gates/storage-redundancy.ts';
+import { buildRedundancyBaseline } from '../../../gates/storage/storage-redundancy.ts';
 import { lacksOnlyRedundancy, type HostFacts } from '../../../model/cluster/node.ts';
 import type { RedundancySystem } from '../../../model/cluster/storage-redundancy.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';

@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import { isIpAddress, listStorageServers, listStoragesUsedByGuest } from '../../../gates/dependencies.ts';
+import { isIpAddress, listStorageServers, listStoragesUsedByGuest } from '../../../gates/disruption/dependencies.ts';
 import { isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

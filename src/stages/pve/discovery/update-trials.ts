@@ -1,7 +1,7 @@
 /** Reads and writes the state file that records how new kernels and canary guests have fared. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { clearFailuresOfRunningGuests } from '../../../gates/guest-failures.ts';
+import { clearFailuresOfRunningGuests } from '../../../gates/canaries/guest-failures.ts';
 import { createWaitContext, waitUntil } from '../../../engine/steps/wait.ts';
 import { cephDaemonTypes } from '../../../model/cluster/ceph.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';

@@ -12,7 +12,7 @@ import {
   type ReservedBytesByTargetNodeOrStorage,
 } from './reserved-capacity.ts';
 import { getAttempts, type Situation } from './situation.ts';
-import { listWorsenedNodes } from '../../../gates/open-damage.ts';
+import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 
 interface TargetConstraints {
   /** The guests that are waiting to leave, which need room too. */

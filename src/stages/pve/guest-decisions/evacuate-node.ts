@@ -32,7 +32,7 @@ import { continueOfflineMoves, listGuestsDownMidMove, type GuestMidMove } from '
 import { findStorageServer } from './open-shutdown.ts';
 import { getAttempts, isUnlockedAndDue, listAwaitedOperations, type Situation } from './situation.ts';
 import { isGuestReadyToEvacuate, omitShutdownsBehindRefusal, sortGuestsByMemoryDescending, sortShutdownsByVmid } from './start-order.ts';
-import { listShareServers } from '../../../gates/file-servers.ts';
+import { listShareServers } from '../../../gates/disruption/file-servers.ts';
 
 export function decideEvacuation(step: DrainStep, situation: Situation): GuestDecision {
   const { node } = step;

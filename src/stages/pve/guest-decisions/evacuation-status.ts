@@ -1,8 +1,12 @@
 /** Determines what still keeps a node from being drained. */
 import { listActiveGuestMoves, listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { getStorageDependencyDepth, guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../gates/dependencies.ts';
-import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
+import {
+  getStorageDependencyDepth,
+  guestToMachineIdentity,
+  listStoragesProvidedByMachine,
+} from '../../../gates/disruption/dependencies.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage/storage-outage.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';

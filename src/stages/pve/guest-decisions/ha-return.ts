@@ -1,5 +1,5 @@
 /** Brings HA guests home, or starts them again, in the cases where the HA manager does not do so by itself. */
-import { isNameServer } from '../../../gates/name-servers.ts';
+import { isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';

@@ -2,7 +2,7 @@
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
 import { createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { isNameServer } from '../../../gates/name-servers.ts';
+import { isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -49,7 +49,7 @@ import {
   sortStartsByVmid,
 } from './start-order.ts';
 import { getHaServicesBeforeMaintenance } from '../discovery/ha-moves.ts';
-import { listShareServers } from '../../../gates/file-servers.ts';
+import { listShareServers } from '../../../gates/disruption/file-servers.ts';
 
 /** How long a stopped guest waits for its shared storage. After that it is started anyway, so that Proxmox VE reports what is wrong. */
 const storageTimeoutMs = 5 * 60_000;

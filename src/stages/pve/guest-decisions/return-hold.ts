@@ -1,7 +1,7 @@
 /** Decides which running guests do not return for now, because their node is broken or the window has closed. No guest stays down because of that. */
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
-import { mayBeDamaged } from '../../../gates/node-damage.ts';
+import { mayBeDamaged } from '../../../gates/node-health/node-damage.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { formatGuestTitle, mayGuestBeRunning } from '../../../model/guests/guest.ts';

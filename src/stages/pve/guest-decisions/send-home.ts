@@ -1,5 +1,5 @@
 /** Decides the next operation for one guest that has to be moved back or started. */
-import { isNameServer } from '../../../gates/name-servers.ts';
+import { isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { findMigrationObstacles } from '../../../model/guests/migration-obstacles.ts';

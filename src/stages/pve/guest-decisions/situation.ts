@@ -4,7 +4,7 @@ import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/p
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
 import type { Obstacle } from '../../../engine/safety/obstacles.ts';
-import type { MachineDowntimeVerdict } from '../../../gates/disruption.ts';
+import type { MachineDowntimeVerdict } from '../../../gates/disruption/disruption.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';

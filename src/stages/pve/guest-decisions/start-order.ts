@@ -6,7 +6,7 @@ import {
   guestToMachineIdentity,
   listRequiredStorages,
   listStoragesProvidedByMachine,
-} from '../../../gates/dependencies.ts';
+} from '../../../gates/disruption/dependencies.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestShares } from '../../../model/cluster/mounts.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -14,7 +14,7 @@ import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/g
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { getAttempts, type Situation } from './situation.ts';
-import { findLatestBaseline, listShareServers } from '../../../gates/file-servers.ts';
+import { findLatestBaseline, listShareServers } from '../../../gates/disruption/file-servers.ts';
 import type { ShareServer } from '../../../model/run/health.ts';
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {

@@ -24,7 +24,7 @@ import { getNodeSettings, listNodesWithout } from '../../../config/node-settings
 import { hasMixedNodeVersions, lacksUidSupport, supportsUids, withPendingPackages } from '../../../model/cluster/node-versions.ts';
 import { listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
 import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
-import { listWorsenedNodes } from '../../../gates/open-damage.ts';
+import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 import { findManualNode } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 

@@ -1,7 +1,13 @@
 /** Plans where and when the canary guests are restarted. */
 import type { Config } from '../../../config/schema.ts';
-import { formatPackageVersions, listAwaitedUpdates, listCanaryTrials, type CanaryTrial, type CanaryTurn } from '../../../gates/canaries.ts';
-import { isSameVersion } from '../../../gates/canary-results.ts';
+import {
+  formatPackageVersions,
+  listAwaitedUpdates,
+  listCanaryTrials,
+  type CanaryTrial,
+  type CanaryTurn,
+} from '../../../gates/canaries/canaries.ts';
+import { isSameVersion } from '../../../gates/canaries/canary-results.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';

@@ -1,6 +1,6 @@
 /** Plans the restarts of Ceph daemons on nodes that are not rebooted. Upgrading Ceph's packages does not restart any daemon. */
 import type { Config } from '../../../config/schema.ts';
-import { findCephRestartObstacle, orderCephRestarts } from '../../../gates/ceph-restart.ts';
+import { findCephRestartObstacle, orderCephRestarts } from '../../../gates/ceph/ceph-restart.ts';
 import {
   formatCephDaemon,
   formatCephDaemons,

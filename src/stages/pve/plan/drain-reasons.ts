@@ -1,7 +1,7 @@
 /** Decides which guests leave a node before its upgrade, and explains a drain without a reboot. */
 import type { Config } from '../../../config/schema.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
-import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestDisruptingUpgrades, listHaRestartingUpgrades, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';

@@ -1,6 +1,6 @@
 /** Announces that a node's upgrade restarts its NFS or SMB server under the guests that have their disks there. */
 import type { Config } from '../../../config/schema.ts';
-import { listGuestsUsingMachineStorage, nodeToMachineIdentity } from '../../../gates/dependencies.ts';
+import { listGuestsUsingMachineStorage, nodeToMachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';

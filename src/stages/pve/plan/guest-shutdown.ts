@@ -2,8 +2,8 @@
  * Decides when guests with a shutdown policy are stopped. To minimise their downtime, they stop just before the reboot. They stop before
  * the upgrade only if one of its packages would cut their network.
  */
-import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
-import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage/storage-outage.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';

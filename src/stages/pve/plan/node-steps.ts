@@ -1,6 +1,6 @@
 /** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
-import { isRepairedOutsideCluster } from '../../../gates/repair.ts';
-import { listGuestsToStopForStorageOutage } from '../../../gates/storage-outage.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
+import { listGuestsToStopForStorageOutage } from '../../../gates/storage/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
 import type { KernelTrialBoot, HostFacts } from '../../../model/cluster/node.ts';

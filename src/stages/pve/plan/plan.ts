@@ -57,7 +57,7 @@ import { findPinnedGuestsSkipReason } from './pinned-guests.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 import { orderNodesByVersions, type VersionOrder } from './version-order.ts';
 import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
-import { listWorsenedNodes } from '../../../gates/open-damage.ts';
+import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
 import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

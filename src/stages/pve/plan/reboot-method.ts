@@ -1,7 +1,7 @@
 /** Chooses the fastest reboot method that the configuration allows and that is safe for the node. */
 import type { Config } from '../../../config/schema.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
-import { findSoftRebootObstacle } from '../../../gates/soft-reboot.ts';
+import { findSoftRebootObstacle } from '../../../gates/reboot/soft-reboot.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { knownValue, mapQueryResult } from '../../../model/query-result.ts';

@@ -1,7 +1,7 @@
 /** Lists the problems of one node in its current phase of the release upgrade. */
 import { formatDpkgAudit } from '../../../clients/apt/dpkg.ts';
-import { cephReleaseUpgradeSteps } from '../../../gates/ceph-health.ts';
-import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
+import { cephReleaseUpgradeSteps } from '../../../gates/ceph/ceph-health.ts';
+import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import type { PresentCephFacts } from '../../../model/cluster/ceph.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import { formatBytes, formatList, formatShortList, pluralize } from '../../../model/text/format.ts';

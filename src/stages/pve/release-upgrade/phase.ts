@@ -1,5 +1,5 @@
 /** Determines how far a node has got in the release upgrade. Only the node's state counts, so work that was done by hand is recognised. */
-import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
+import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import type { HostFacts, KernelFacts } from '../../../model/cluster/node.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { compareVersions, getMajorVersion } from '../../../model/packages/version.ts';

@@ -1,5 +1,5 @@
 /** Judges a node's translated apt sources, and the upgrade that apt simulated with them. */
-import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
+import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import { findForbiddenPackageRemovals, stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getMajorVersion } from '../../../model/packages/version.ts';
 import { formatList, formatShortList, pluralize } from '../../../model/text/format.ts';

@@ -1,6 +1,6 @@
 /** Decides to which version a package returns, and which other packages have to go back with it. */
 import type { DowngradeSimulation } from '../clients/downgrade.ts';
-import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
+import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
 import { findProtectedProduct, protectedPackagePatterns } from '../../../model/packages/protected-packages.ts';
 import { findRejection, type Rejection } from '../../../model/packages/rejection.ts';

@@ -17,7 +17,7 @@ import {
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { replaceNodePlan, reviseNodePlan } from '../../../model/plan/revise-plan.ts';
 import { buildNodeStepId, type RestartCephStep, type Step } from '../../../model/plan/step.ts';
-import { admitLateRestart, isRunBoundToPlan } from '../../../gates/plan-revision.ts';
+import { admitLateRestart, isRunBoundToPlan } from '../../../gates/admission/plan-revision.ts';
 import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import type { RebootDecision } from '../plan/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';

@@ -12,7 +12,7 @@ import {
   waitForBackupJobs,
   type PendingTurn,
 } from '../../../engine/safety/backup-job-gate.ts';
-import { getNodeTurnScope, getRebootScope } from '../../../gates/backup-jobs.ts';
+import { getNodeTurnScope, getRebootScope } from '../../../gates/backups/backup-jobs.ts';
 import { formatBackupJob, moveScheduleAdvice } from '../../../model/guests/backup-job.ts';
 import { waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { readNodeTurnEstimateMs } from './time-budget.ts';

@@ -2,9 +2,9 @@
 import { getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
-import { applyAcceptances, listAcceptableFindings } from '../../../gates/acceptance.ts';
-import { listCanaries, listUpdatesToTryOnNode } from '../../../gates/canaries.ts';
-import { filterUpdatesToTry, listUpdates } from '../../../gates/canary-results.ts';
+import { applyAcceptances, listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
+import { listCanaries, listUpdatesToTryOnNode } from '../../../gates/canaries/canaries.ts';
+import { filterUpdatesToTry, listUpdates } from '../../../gates/canaries/canary-results.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { guestKinds } from '../../../model/packages/guest-runtime.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';

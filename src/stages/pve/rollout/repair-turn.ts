@@ -2,7 +2,7 @@
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { assessRepair } from '../../../gates/repair.ts';
+import { assessRepair } from '../../../gates/rollback/repair.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRollbackCommand } from '../../../model/run/rollback.ts';

@@ -8,7 +8,7 @@ import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { retractRunWarning } from '../../../engine/steps/unresponsive-hosts.ts';
-import { findUnfinishedMaintenance } from '../../../gates/undrain.ts';
+import { findUnfinishedMaintenance } from '../../../gates/drain/undrain.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';

@@ -1,5 +1,5 @@
 /** Turns blocking findings into a pause. */
-import { listAcceptableFindings } from '../../../gates/acceptance.ts';
+import { listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 

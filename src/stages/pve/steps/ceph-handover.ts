@@ -7,7 +7,7 @@ import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import { isTransientError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { listDegradedFileSystems } from '../../../gates/ceph-recovery.ts';
+import { listDegradedFileSystems } from '../../../gates/ceph/ceph-recovery.ts';
 import {
   formatCephDaemon,
   formatCephDaemons,

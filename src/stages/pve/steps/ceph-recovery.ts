@@ -1,10 +1,10 @@
 /** Checks whether Ceph has recovered after a node reboot or a daemon restart. */
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { findUncleanPlacementGroups } from '../../../gates/ceph-health.ts';
-import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph-recovery.ts';
+import { findUncleanPlacementGroups } from '../../../gates/ceph/ceph-health.ts';
+import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph/ceph-recovery.ts';
 import type { CephDaemon, CephFacts } from '../../../model/cluster/ceph.ts';
-import { lacksOnlyOsdsOfOtherNodes } from '../../../gates/repair.ts';
+import { lacksOnlyOsdsOfOtherNodes } from '../../../gates/rollback/repair.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { readCephFacts, readCephStatus } from '../clients/ceph/facts.ts';

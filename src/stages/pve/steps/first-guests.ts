@@ -5,7 +5,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { canGoFirst, listStuckGuests } from '../guest-decisions/drain-retry.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
-import { listShareServers } from '../../../gates/file-servers.ts';
+import { listShareServers } from '../../../gates/disruption/file-servers.ts';
 
 export async function readFirstGuests(node: string, context: RunContext): Promise<readonly GuestFacts[]> {
   if (context.state().trigger !== 'timer') return [];

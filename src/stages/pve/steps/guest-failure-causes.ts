@@ -1,9 +1,9 @@
 /** Names the likely cause when guests have not come back in a node's turn. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries.ts';
-import { listUpdates } from '../../../gates/canary-results.ts';
-import { guestToMachineIdentity, needsMachineForStorage } from '../../../gates/dependencies.ts';
+import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries/canaries.ts';
+import { listUpdates } from '../../../gates/canaries/canary-results.ts';
+import { guestToMachineIdentity, needsMachineForStorage } from '../../../gates/disruption/dependencies.ts';
 import type { FailedGuest } from '../../../model/cluster/canary-record.ts';
 import { formatGuestTitle, getGuestCliTool, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { guestKinds, isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';

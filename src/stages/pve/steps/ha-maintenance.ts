@@ -14,7 +14,7 @@ import { buildNodeStepId, type DisableHaMaintenanceStep, type EnableHaMaintenanc
 import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
-import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption/disruption.ts';
 import { catchTransientError, isTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';

@@ -1,15 +1,15 @@
 /** Records how each node fares on its new kernel, and names that kernel in the pauses that it may have caused. */
 import type { RunContext } from '../../../engine/run-context.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
-import { getAcceptanceId } from '../../../gates/acceptance.ts';
+import { getAcceptanceId } from '../../../gates/admission/acceptance.ts';
 import {
   formatKernelRollbackAdvice,
   formatSuspectPackages,
   getSuspectKernelKey,
   listSuspectKernels,
   type SuspectKernel,
-} from '../../../gates/failed-kernels.ts';
-import { listWatchedNodes } from '../../../gates/watched-nodes.ts';
+} from '../../../gates/kernels/failed-kernels.ts';
+import { listWatchedNodes } from '../../../gates/node-health/watched-nodes.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listKernelRecords, type KernelFailure, type KernelRecord } from '../../../model/cluster/update-trials.ts';
 import { emptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -26,8 +26,8 @@ import {
   retireKernelRecord,
   toKernelFailure,
   type KernelEvent,
-} from '../../../gates/kernel-record.ts';
-import { isKernelAccepted, listKnownProblems, listNodeVerdicts, listOpenAreas } from '../../../gates/open-damage.ts';
+} from '../../../gates/kernels/kernel-record.ts';
+import { isKernelAccepted, listKnownProblems, listNodeVerdicts, listOpenAreas } from '../../../gates/node-health/open-damage.ts';
 import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
 
 declare module '../../../engine/per-run-state.ts' {

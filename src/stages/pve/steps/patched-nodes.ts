@@ -6,11 +6,11 @@ import { isNodeExcluded } from '../../../config/node-settings.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { finalCheckNotice } from '../../../engine/safety/final-health-check.ts';
 import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { applyAcceptances } from '../../../gates/acceptance.ts';
-import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../gates/failed-kernels.ts';
-import { judgeNodeHealth } from '../../../gates/node-health.ts';
+import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
+import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../gates/kernels/failed-kernels.ts';
+import { judgeNodeHealth } from '../../../gates/node-health/node-health.ts';
 import type { NodeHealthQuestion } from '../../../gates/node-health/question.ts';
-import { observeNodeInCluster, toUnchangedNode } from '../../../gates/watched-nodes.ts';
+import { observeNodeInCluster, toUnchangedNode } from '../../../gates/node-health/watched-nodes.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
 import type { NodeHealthArea, NodeHealthVerdict, NodeObservation, NodeProblem } from '../../../model/cluster/node-health.ts';
@@ -34,7 +34,7 @@ import {
 import { readRecordedTrials } from '../discovery/update-trials.ts';
 import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kernel-records.ts';
 import { createBlockedPause } from './blocked-pause.ts';
-import { isLasting, toKernelFailure } from '../../../gates/kernel-record.ts';
+import { isLasting, toKernelFailure } from '../../../gates/kernels/kernel-record.ts';
 import { readTurn } from '../../../engine/journal/turn-state.ts';
 
 interface PatchedNode extends ObservedNode {

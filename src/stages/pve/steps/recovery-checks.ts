@@ -1,17 +1,17 @@
 /**
  * Decides whether a patched node is back in the cluster and ready for guests. A value that cannot be read counts as a problem. Whether it is
- * as healthy as before is decided in `gates/node-health.ts`.
+ * as healthy as before is decided in `gates/node-health/node-health.ts`.
  */
 import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import type { QuorumStatus } from '../../../clients/proxmox/cluster/quorum.ts';
-import { isStorageOutageUnrelatedToReboot } from '../../../gates/recovery.ts';
+import { isStorageOutageUnrelatedToReboot } from '../../../gates/machine-health/recovery.ts';
 import { formatClearHaErrorHint, formatFrozenHaServiceHint, formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeReadings } from '../../../model/cluster/node-health.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
-import type { RecoveryProblem } from '../../../gates/acceptance.ts';
+import type { RecoveryProblem } from '../../../gates/admission/acceptance.ts';
 
 export interface NodeReadiness {
   readonly audit: QueryResult<string>;

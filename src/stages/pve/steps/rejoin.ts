@@ -15,7 +15,7 @@ import { listCephDaemonsInService, type CephDaemon } from '../../../model/cluste
 import { formatFirstErrors } from '../../../model/cluster/kernel-messages.ts';
 import type { NodeHealthVerdict, NodeProblem } from '../../../model/cluster/node-health.ts';
 import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
-import { judgeNodeHealth } from '../../../gates/node-health.ts';
+import { judgeNodeHealth } from '../../../gates/node-health/node-health.ts';
 import { buildNodeStepId, type WaitForNodeRecoveryStep, type StepId } from '../../../model/plan/step.ts';
 import type { PerRunState } from '../../../engine/per-run-state.ts';
 import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
@@ -36,9 +36,9 @@ import {
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
 } from './recovery-checks.ts';
-import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/acceptance.ts';
+import { judgeRecoveryProblems, type RecoveryProblem } from '../../../gates/admission/acceptance.ts';
 import { listAcceptedIds, type AcceptableFinding } from '../../../model/run/acceptance.ts';
-import { protectReturningGuests } from '../../../gates/undrain.ts';
+import { protectReturningGuests } from '../../../gates/drain/undrain.ts';
 import { listReturningGuests } from './returning-guests.ts';
 import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts';
 import { explainStorageOutage, type StorageOutage } from '../checks/nodes/storage-outage.ts';

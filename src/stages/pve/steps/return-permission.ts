@@ -3,7 +3,7 @@ import { ignoringCancellation, readControlRequest, throwIfPauseOrCancelRequested
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { assertWindowOpen, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
-import { listGuestsDisruptedByStep } from '../../../gates/disrupted-machines.ts';
+import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import { buildNodeStepId, type MoveGuestsBackStep, type Step } from '../../../model/plan/step.ts';

@@ -2,8 +2,8 @@
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { isFailedReturn } from '../../../gates/canary-results.ts';
-import { clearFailuresOfRunningGuests, listFailedReturns } from '../../../gates/guest-failures.ts';
+import { isFailedReturn } from '../../../gates/canaries/canary-results.ts';
+import { clearFailuresOfRunningGuests, listFailedReturns } from '../../../gates/canaries/guest-failures.ts';
 import type { CanaryRecord, FailedGuest, FailedReturn } from '../../../model/cluster/canary-record.ts';
 import { isGuestRuntimePackage } from '../../../model/packages/guest-runtime.ts';
 import type { PackageVersion } from '../../../model/plan/step.ts';

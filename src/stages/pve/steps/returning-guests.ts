@@ -1,7 +1,7 @@
 /** Finds the guests that will return to a drained node, so that nothing they need can be accepted as missing. */
 import type { RunContext } from '../../../engine/run-context.ts';
-import { listRequiredStorages } from '../../../gates/dependencies.ts';
-import type { ReturningGuestNeeds } from '../../../gates/undrain.ts';
+import { listRequiredStorages } from '../../../gates/disruption/dependencies.ts';
+import type { ReturningGuestNeeds } from '../../../gates/drain/undrain.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 

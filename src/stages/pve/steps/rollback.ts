@@ -5,7 +5,7 @@ import { addRejections, readRejections, RejectionListError } from '../../../clie
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { describePartitionsLackingKernel } from '../../../gates/boot-readiness.ts';
+import { describePartitionsLackingKernel } from '../../../gates/reboot/boot-readiness.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { findRejection } from '../../../model/packages/rejection.ts';

@@ -2,7 +2,7 @@
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { waitUntil } from '../../../engine/steps/wait.ts';
-import { defaultVoteLossDelayMs, mayVotesDependOnUnseenGuest } from '../../../gates/routers.ts';
+import { defaultVoteLossDelayMs, mayVotesDependOnUnseenGuest } from '../../../gates/disruption/routers.ts';
 import { measureAge } from '../../../model/time/age.ts';
 
 /**

@@ -15,7 +15,7 @@ import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, ty
 import { readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
-import { applyAcceptances } from '../../../gates/acceptance.ts';
+import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
 import { findKernelFaultPause, findWorsenedNodePause, listWorsenedNodeFindings, readStoragesOfPatchedNodes } from './patched-nodes.ts';

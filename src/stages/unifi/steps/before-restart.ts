@@ -1,5 +1,5 @@
 /** Before a device restarts, these steps back up the controller's settings and wait for the network to be idle. */
-import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption.ts';
+import { assessMachineDowntime, type MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

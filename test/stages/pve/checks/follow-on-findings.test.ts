@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseScenario } from '../../../../sim/scenario/scenario.ts';
-import { applyAcceptances } from '../../../../src/gates/acceptance.ts';
+import { applyAcceptances } from '../../../../src/gates/admission/acceptance.ts';
 import { isBlockingFinding, type Finding } from '../../../../src/model/run/finding.ts';
 import { hideFollowOnFindings } from '../../../../src/stages/pve/checks/follow-on-findings.ts';
 import { preflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';

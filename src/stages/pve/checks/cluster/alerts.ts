@@ -1,6 +1,6 @@
 /** Checks Alertmanager before a run starts. During the run, the step executor asks it again before each disruption of a node. */
 import { getAlertmanagerConfig } from '../../../../config/sections/alertmanager.ts';
-import { judgeAlertmanager } from '../../../../gates/alerts.ts';
+import { judgeAlertmanager } from '../../../../gates/alertmanager/alerts.ts';
 import type { PreflightCheck } from '../check-context.ts';
 
 export const checkAlertmanager: PreflightCheck = ({ cluster, config, scope, checkedNodes }) => {

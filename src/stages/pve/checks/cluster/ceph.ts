@@ -1,9 +1,9 @@
 /**
  * The preflight check for Ceph. It predicts which nodes reboot and which daemons restart, and lets `judgeCeph` decide whether that is safe.
  */
-import { judgeCeph, type PlannedNodeWork } from '../../../../gates/ceph-health.ts';
-import type { CephWork } from '../../../../gates/ceph-redundancy.ts';
-import { listKernelsUnderWatch } from '../../../../gates/watched-nodes.ts';
+import { judgeCeph, type PlannedNodeWork } from '../../../../gates/ceph/ceph-health.ts';
+import type { CephWork } from '../../../../gates/ceph/ceph-redundancy.ts';
+import { listKernelsUnderWatch } from '../../../../gates/node-health/watched-nodes.ts';
 import { listOutdatedCephDaemons, type CephDaemonType, type PresentCephFacts } from '../../../../model/cluster/ceph.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../../model/cluster/node.ts';

@@ -1,5 +1,5 @@
 /** Reports an offline node. It blocks the run unless it is an excluded node that is switched off. */
-import { judgeOfflineNode, type OfflineNodeVerdict } from '../../../../gates/offline-nodes.ts';
+import { judgeOfflineNode, type OfflineNodeVerdict } from '../../../../gates/admission/offline-nodes.ts';
 import type { NodeFacts } from '../../../../model/cluster/node.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';

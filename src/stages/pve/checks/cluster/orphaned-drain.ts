@@ -1,6 +1,6 @@
 /** Judges a drained node from the state of the cluster alone, because the journal of its drain is lost. */
 import { summarizeDpkgAudit } from '../../../../clients/apt/dpkg.ts';
-import { findUnfinishedMaintenance } from '../../../../gates/undrain.ts';
+import { findUnfinishedMaintenance } from '../../../../gates/drain/undrain.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { isAwaitingReleaseReboot } from '../../../../model/cluster/pve-release.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';

@@ -1,6 +1,6 @@
 /** Checks that the cluster has quorum and keeps it while each node reboots. */
 import { buildSettingFix } from '../setting-fix.ts';
-import { blameStoppedGuests } from '../../../../gates/routers.ts';
+import { blameStoppedGuests } from '../../../../gates/disruption/routers.ts';
 import { findRouterProblems } from './routers.ts';
 import { formatList, pluralize } from '../../../../model/text/format.ts';
 import { formatSuggestedFixes, type SuggestedFix } from '../../../../model/run/finding.ts';

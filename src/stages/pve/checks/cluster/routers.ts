@@ -4,7 +4,7 @@ import {
   listNodeConnectionsThroughGuest,
   listNodesRoutedToQdevice,
   listNodesWithHiddenQdeviceRoute,
-} from '../../../../gates/routers.ts';
+} from '../../../../gates/disruption/routers.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';

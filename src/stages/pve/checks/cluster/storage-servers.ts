@@ -1,19 +1,19 @@
 /** Reports guests that would lose access to their disks while a node reboots or while a guest that serves storage restarts. */
-import { describeStorageRole } from '../../../../gates/storage-role.ts';
+import { describeStorageRole } from '../../../../gates/storage/storage-role.ts';
 import {
   guestToMachineIdentity,
   listGuestsUsingMachineStorage,
   listStorageServers,
   listStoragesServedByMachine,
   listUnreadStorageFacts,
-} from '../../../../gates/dependencies.ts';
-import { forecastStorageOutages, type GuestOutcomeInStorageOutage, type StorageOutage } from '../../../../gates/storage-outage.ts';
+} from '../../../../gates/disruption/dependencies.ts';
+import { forecastStorageOutages, type GuestOutcomeInStorageOutage, type StorageOutage } from '../../../../gates/storage/storage-outage.ts';
 import {
   describeUnidentifiedStorage,
   listUnidentifiedStorages,
   mayServeUnidentifiedStorage,
   suggestNamingStorageServer,
-} from '../../../../gates/unidentified-storages.ts';
+} from '../../../../gates/storage/unidentified-storages.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
 import { formatSuggestedFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
 import { listGuestPathMounts } from '../../../../model/cluster/mounts.ts';

@@ -6,7 +6,7 @@ import {
   getMaxBackupAgeOrDefaultMs,
   mayBeBackingUp,
   type BackupVerdict,
-} from '../../../../gates/backups.ts';
+} from '../../../../gates/backups/backups.ts';
 import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { buildNodePlan } from '../../plan/plan.ts';

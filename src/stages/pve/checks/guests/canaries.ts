@@ -1,5 +1,5 @@
 /** Checks that a canary guest can try each update of QEMU and LXC, and that none has failed on it. */
-import { isGuestEnrolled } from '../../../../gates/health-baseline.ts';
+import { isGuestEnrolled } from '../../../../gates/machine-health/health-baseline.ts';
 import {
   formatPackageRollbackAdvice,
   formatPackageVersions,
@@ -9,17 +9,17 @@ import {
   type Canary,
   type CanaryTrial,
   type SuspectVersion,
-} from '../../../../gates/canaries.ts';
-import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canary-results.ts';
-import { listFailuresAgainst } from '../../../../gates/guest-failures.ts';
+} from '../../../../gates/canaries/canaries.ts';
+import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canaries/canary-results.ts';
+import { listFailuresAgainst } from '../../../../gates/canaries/guest-failures.ts';
 import type { CanaryFailure } from '../../../../model/cluster/canary-record.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/disruption/dependencies.ts';
 import {
   describeUnidentifiedStorage,
   listStoragesPossiblyServed,
   suggestNamingStorageServer,
-} from '../../../../gates/unidentified-storages.ts';
+} from '../../../../gates/storage/unidentified-storages.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts, type GuestKind } from '../../../../model/guests/guest.ts';
 import { guestKinds } from '../../../../model/packages/guest-runtime.ts';

@@ -1,5 +1,5 @@
 /** Warns if HA maintenance will take all name servers out of service together. */
-import { listNameServersAtRiskInHaMaintenance } from '../../../../gates/name-servers.ts';
+import { listNameServersAtRiskInHaMaintenance } from '../../../../gates/disruption/name-servers.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';

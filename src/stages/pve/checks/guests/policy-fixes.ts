@@ -13,7 +13,7 @@ import {
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../../placement/policy-feasibility.ts';
 import type { PreflightContext } from '../check-context.ts';
-import { withShutdownFallbacks } from '../../../../gates/shutdown-fallback.ts';
+import { withShutdownFallbacks } from '../../../../gates/drain/shutdown-fallback.ts';
 
 type SuggestedPolicy = Exclude<GuestPolicy, 'block' | 'migrate-or-shutdown'>;
 

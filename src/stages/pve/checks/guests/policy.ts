@@ -14,8 +14,8 @@ import {
   isHaManagedGuest,
   resolveGuestPolicy,
 } from '../../../../model/guests/evacuation-method.ts';
-import { guestToMachineIdentity, listStoragesProvidedByMachine, providesQuorumVote } from '../../../../gates/dependencies.ts';
-import { isClusterRouter } from '../../../../gates/routers.ts';
+import { guestToMachineIdentity, listStoragesProvidedByMachine, providesQuorumVote } from '../../../../gates/disruption/dependencies.ts';
+import { isClusterRouter } from '../../../../gates/disruption/routers.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';

@@ -1,5 +1,5 @@
 /** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
-import { listGuestsToStopForStorageOutage } from '../../../../gates/storage-outage.ts';
+import { listGuestsToStopForStorageOutage } from '../../../../gates/storage/storage-outage.ts';
 import { findLockingTask } from '../../../../model/cluster/cluster-state.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool } from '../../../../model/guests/guest.ts';

@@ -1,6 +1,6 @@
 /** Checks whether a node needs a reboot and whether it would boot successfully. */
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
-import { assessBootReadiness, type BootFinding } from '../../../../gates/boot-readiness.ts';
+import { assessBootReadiness, type BootFinding } from '../../../../gates/reboot/boot-readiness.ts';
 import { listAllRebootReasons, predictRebootReasons, findNewKernel } from '../../plan/reboot-reasons.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';

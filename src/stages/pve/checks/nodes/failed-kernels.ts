@@ -4,8 +4,8 @@ import {
   formatSuspectPackages,
   getSuspectKernelKey,
   listSuspectKernels,
-} from '../../../../gates/failed-kernels.ts';
-import { listWatchedNodes } from '../../../../gates/watched-nodes.ts';
+} from '../../../../gates/kernels/failed-kernels.ts';
+import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
 import { noUpdateTrials, updateTrialsPath } from '../../../../model/cluster/update-trials.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { formatWithholding } from '../../../../model/packages/rejection-text.ts';

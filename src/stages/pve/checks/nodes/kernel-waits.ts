@@ -16,9 +16,9 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatDays, formatShortList, pluralize } from '../../../../model/text/format.ts';
 import type { FindingWithoutCheckName, PreflightCheck } from '../check-context.ts';
 import { isNodeExcluded, isNodeNeverRebooted, locateNodeSetting } from '../../../../config/node-settings.ts';
-import { getAcceptanceId } from '../../../../gates/acceptance.ts';
-import { formatKernelRollbackAdvice, getSuspectKernelKey, listSuspectKernels } from '../../../../gates/failed-kernels.ts';
-import { listWatchedNodes } from '../../../../gates/watched-nodes.ts';
+import { getAcceptanceId } from '../../../../gates/admission/acceptance.ts';
+import { formatKernelRollbackAdvice, getSuspectKernelKey, listSuspectKernels } from '../../../../gates/kernels/failed-kernels.ts';
+import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
 import { listKernelRecords } from '../../../../model/cluster/update-trials.ts';
 
 export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scope }) =>

@@ -1,8 +1,8 @@
 /** Warns about a node that got worse on a kernel which other nodes do not run yet. `failed-kernel` blocks the runs that would spread it. */
 import { isNodeExcluded } from '../../../../config/node-settings.ts';
-import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../../gates/failed-kernels.ts';
-import { countLeadNodeFaults } from '../../../../gates/open-damage.ts';
-import { listWatchedNodes } from '../../../../gates/watched-nodes.ts';
+import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../../gates/kernels/failed-kernels.ts';
+import { countLeadNodeFaults } from '../../../../gates/node-health/open-damage.ts';
+import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
 import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
 import { formatTruncatedList } from '../../../../model/text/truncated-list.ts';
 import { buildClusterPlan } from '../../plan/plan.ts';

@@ -1,6 +1,6 @@
 /** Checks that apt would only install updates: it must not switch to another release or remove packages that the node needs. */
-import { cephReleaseUpgradeSteps } from '../../../../gates/ceph-health.ts';
-import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
+import { cephReleaseUpgradeSteps } from '../../../../gates/ceph/ceph-health.ts';
+import { findReleaseUpgrades } from '../../../../gates/admission/release-upgrade.ts';
 import { oldRelease, releaseCheckCommand } from '../../../../model/cluster/supported-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import {

@@ -1,5 +1,5 @@
 /** Advises on a shared storage that no node can reach. Its cause is on none of the nodes that report it. */
-import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../../gates/dependencies.ts';
+import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../../gates/disruption/dependencies.ts';
 import { listServersOfStorage, type ClusterState, type StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getGuestCliTool, type GuestKind } from '../../../../model/guests/guest.ts';
 

@@ -4,7 +4,7 @@ import {
   describeUnhealthyMembers,
   formatVolumeTitle,
   type VolumeRebootRisk,
-} from '../../../../gates/storage-redundancy.ts';
+} from '../../../../gates/storage/storage-redundancy.ts';
 import {
   redundancyStatusCommands,
   redundancySystemTitles,

@@ -1,5 +1,5 @@
 /** Checks for running tasks that a reboot would interrupt. */
-import { isCephRestartTask } from '../../../../gates/ceph-health.ts';
+import { isCephRestartTask } from '../../../../gates/ceph/ceph-health.ts';
 import { formatDuration, pluralize } from '../../../../model/text/format.ts';
 import {
   buildReadFailureFinding,

@@ -1,0 +1,24 @@
+/** Recognises the machines that serve files, and the guests whose shares other guests mount by themselves. */
+import type { GuestHealthBaseline, ShareServer } from '../../model/run/health.ts';
+
+interface RecordedBaselines {
+  readonly baselines: readonly { readonly guests: readonly GuestHealthBaseline[] }[];
+}
+
+/** @param sockets - The sockets on which a machine listens, each written as `ADDRESS:PORT`. */
+export function servesSmb(sockets: readonly string[]): boolean {
+  return sockets.some((socket) => socket.endsWith(':445'));
+}
+
+export function servesSmbOrNfs(sockets: readonly string[]): boolean {
+  return servesSmb(sockets) || sockets.some((socket) => socket.endsWith(':2049'));
+}
+
+export function findLatestBaseline(vmid: number, { baselines }: RecordedBaselines): GuestHealthBaseline | undefined {
+  return baselines.flatMap(({ guests }) => guests.filter((guest) => guest.vmid === vmid)).at(-1);
+}
+
+/** Lists the servers of all guests that the run restarts or has restarted. */
+export function listShareServers({ baselines }: RecordedBaselines): readonly ShareServer[] {
+  return baselines.flatMap(({ guests }) => guests.flatMap(({ shareServers }) => shareServers ?? []));
+}
