@@ -1,8 +1,8 @@
 /** Performs a whole run on a simulated cluster and records what the benchmarks measure. */
 import { configSchema } from '../src/config/schema.ts';
 import type { JournalEntry } from '../src/model/run/event.ts';
-import { startOrResumeRun } from '../src/engine/lifecycle/start-or-resume.ts';
-import type { RunExecutionResult } from '../src/engine/lifecycle/execute-run.ts';
+import { startOrResumeRun } from '../src/engine/start-and-resume/start-or-resume.ts';
+import type { RunExecutionResult } from '../src/engine/run-execution/execute-run.ts';
 import { SimAgent } from '../sim/runtime/agent.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
 import type { ShellCall } from '../sim/runtime/shell.ts';

@@ -32,7 +32,7 @@ import { createLogger, type Logger } from './logging/logger.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import type { Clock } from './ports/clock.ts';
 import { buildNodeDownAlertCurlConfig, bundleReceiverCertificates } from './notifications/delivery.ts';
-import type { Runtime } from './engine/runtime.ts';
+import type { Runtime } from './engine/context/runtime.ts';
 import { patchRunStages } from './stages/index.ts';
 import type { RunListener } from './notifications/run-listener.ts';
 import { getNodeSettings } from './config/node-settings.ts';

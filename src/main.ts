@@ -18,7 +18,7 @@ import { createNotRootError } from './cli/errors.ts';
 import { loadConfigFile } from './config/load.ts';
 import { configSchema, type Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
-import { requesterPath } from './engine/lifecycle/requester.ts';
+import { requesterPath } from './engine/requests/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
 import { GrowingRedactor } from './model/text/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';

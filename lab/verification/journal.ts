@@ -8,7 +8,7 @@ import { pollUntil } from '../hosts/ssh.ts';
 import type { LabNode } from '../cluster/lab-cluster.ts';
 import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
 import { fromStoredEvent } from '../../src/model/stored-names.ts';
-import { isRunId } from '../../src/engine/journal/counter.ts';
+import { isRunId } from '../../src/engine/stored-runs/counter.ts';
 
 export interface RunJournalLines {
   readonly run: string;

@@ -8,7 +8,7 @@ export const recordsGroup: AreaGroup = {
     'src/model/records/held-copies.ts',
     'src/model/records/ignored-shutdown.ts',
     'src/engine/records/match-cluster.ts',
-    'src/engine/lifecycle/begin-journal.ts',
+    'src/engine/start-and-resume/begin-journal.ts',
     'src/inventory/problems/review-problems.ts',
     'src/inventory/problems/inspect-damage.ts',
   ],

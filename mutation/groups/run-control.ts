@@ -9,10 +9,10 @@ export const runControlGroup: AreaGroup = {
     'src/engine/schedules/update-queue.ts',
     'src/engine/schedules/retries.ts',
     'src/engine/schedules/paused-approval.ts',
-    'src/engine/schedules/retry-scope.ts',
+    'src/engine/run-spec/retry-scope.ts',
     'src/engine/schedules/unfinished-runs.ts',
-    'src/engine/run-context.ts',
-    'src/engine/lifecycle/abandon-run.ts',
+    'src/engine/context/run-context.ts',
+    'src/engine/cancel-and-postpone/abandon-run.ts',
   ],
   extraTests: {
     'engine/schedules/retries': ['test/engine/schedules/paused-approval.test.ts', 'test/engine/schedules/update-queue.test.ts'],

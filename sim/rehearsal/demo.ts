@@ -1,8 +1,8 @@
 /** Runs proxroll on a simulated five-node cluster, for people who want to watch a run before they trust it with their own. */
 import { configSchema } from '../../src/config/schema.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
-import type { RunExecutionResult } from '../../src/engine/lifecycle/execute-run.ts';
+import { startOrResumeRun } from '../../src/engine/start-and-resume/start-or-resume.ts';
+import type { RunExecutionResult } from '../../src/engine/run-execution/execute-run.ts';
 import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { SimAgent } from '../runtime/agent.ts';
 import { SeededRandom } from '../runtime/random.ts';

@@ -2,7 +2,7 @@
  * Limits the stages after the nodes to the machines that they patch on the real cluster, in that order. A machine can be skipped for more reasons than
  * the simulator can model, so a rehearsal takes over the decision and its reason.
  */
-import type { MachinePatchStage, Stages } from '../../src/engine/runtime.ts';
+import type { MachinePatchStage, Stages } from '../../src/engine/context/runtime.ts';
 import type { StageSelection } from '../../src/model/plan/planning-record.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import type { Scenario } from '../scenario/scenario.ts';

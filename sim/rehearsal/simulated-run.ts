@@ -11,12 +11,12 @@ import type {
 } from '../../src/model/run/rehearsal.ts';
 import { isEmptyPlan } from '../../src/model/plan/plan.ts';
 import { formatFindingLogLines, isRedundantLogEvent, formatRunEvent } from '../../src/logging/run-log.ts';
-import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
-import type { RunExecutionResult } from '../../src/engine/lifecycle/execute-run.ts';
-import type { RunEventListener } from '../../src/engine/run-context.ts';
+import { startOrResumeRun } from '../../src/engine/start-and-resume/start-or-resume.ts';
+import type { RunExecutionResult } from '../../src/engine/run-execution/execute-run.ts';
+import type { RunEventListener } from '../../src/engine/context/run-context.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
-import type { Runtime } from '../../src/engine/runtime.ts';
+import type { Runtime } from '../../src/engine/context/runtime.ts';
 import type { RunState } from '../../src/engine/journal/run-state.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';
 import { buildSimulatedLogins } from '../services/unifi-controller.ts';
@@ -30,7 +30,7 @@ import { getRehearsalStages } from './selected-stages.ts';
 import { findDrainedNode } from '../../src/engine/journal/drained-node.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { requestNextScheduleTurn } from '../../src/engine/schedules/take-turns.ts';
-import { applyReservations } from '../../src/engine/lifecycle/other-runs.ts';
+import { applyReservations } from '../../src/engine/start-and-resume/other-runs.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;

@@ -1,21 +1,21 @@
 /** Who starts a simulated run, and what an operator approves beforehand. */
 import type { RunTrigger } from '../../src/gates/admission/admission.ts';
-import { readApproval, saveApproval } from '../../src/engine/planning/approval.ts';
-import { buildFullPlan } from '../../src/engine/lifecycle/build-plan.ts';
-import { refreshPackageLists } from '../../src/engine/planning/refresh-package-lists.ts';
-import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
-import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
-import { withRebootsOfNamedNodes, type Runtime } from '../../src/engine/runtime.ts';
+import { readApproval, saveApproval } from '../../src/engine/approval/approval.ts';
+import { buildFullPlan } from '../../src/engine/planning/build-plan.ts';
+import { refreshPackageLists } from '../../src/engine/package-lists/refresh-package-lists.ts';
+import { findUnfinishedRun } from '../../src/engine/stored-runs/stored-runs.ts';
+import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
+import { withRebootsOfNamedNodes, type Runtime } from '../../src/engine/context/runtime.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import type { AgentProcessContext } from './runner.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
-import { planRollback } from '../../src/engine/lifecycle/begin-rollback.ts';
+import { planRollback } from '../../src/engine/start-and-resume/begin-rollback.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { applyTargets } from '../../src/engine/targets/limit-runtime.ts';
-import type { RunOptions } from '../../src/engine/lifecycle/execute-run.ts';
+import type { RunOptions } from '../../src/engine/run-execution/execute-run.ts';
 import { findSchedule, hasNamedSchedules, listSchedules } from '../../src/config/schedules.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { applyRunSpec } from '../../src/engine/lifecycle/set-up-run.ts';
+import { applyRunSpec } from '../../src/engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../src/model/run/run-spec.ts';
 
 /**

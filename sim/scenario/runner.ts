@@ -4,7 +4,7 @@ import { configSchema } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import { clearControlRequest, sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { clearControlRequest, sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import { buildSwarmPhases } from '../swarm/phases.ts';
 import { SimAgent } from '../runtime/agent.ts';
@@ -30,7 +30,7 @@ import type { ScenarioEnding, AgentExit, OperatorDecision, ResumePolicy, Scenari
 import { SimulationStuckError, VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
-import { saveUndrainRequest } from '../../src/engine/lifecycle/undrain-request.ts';
+import { saveUndrainRequest } from '../../src/engine/requests/undrain-request.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import { captureHandover } from '../invariants/drain.ts';
 import { capturePatchStates } from '../invariants/nodes.ts';
@@ -38,7 +38,7 @@ import { parseProblemLine, type PrintedProblem } from '../operator/advice.ts';
 import type { RollbackRequest } from '../../src/model/run/rollback.ts';
 import { ScheduleTimer, wakeTimePath } from './schedule-timer.ts';
 import { applySchedulesToProcesses, findWrittenSchedule, flattenSchedule } from '../invariants/schedule-settings.ts';
-import { findUnfinishedRun, isRunAddressed, writeResumeMarker } from '../../src/engine/journal/stored-runs.ts';
+import { findUnfinishedRun, isRunAddressed, writeResumeMarker } from '../../src/engine/stored-runs/stored-runs.ts';
 
 /** The program under test. It is called once for each agent process. */
 export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;

@@ -7,7 +7,7 @@ import type { RunCommandOutcome } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { formatPlanWithFindings } from './plan-output.ts';
 import type { CliSession } from './session.ts';
-import { hasRunFailures } from '../engine/journal/outcome.ts';
+import { hasRunFailures } from '../engine/outcome/outcome.ts';
 import { notStartedOutput, runStatusOutput } from './json/status.ts';
 
 export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {

@@ -3,7 +3,7 @@ import { configSchema, type Config } from '../config/schema.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { TextOutputOptions } from '../report/plan/findings.ts';
 import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
-import type { RunRequest } from '../engine/lifecycle/run-request.ts';
+import type { RunRequest } from '../engine/service-options/run-request.ts';
 import type { CliActions, CliEnvironment, CliRequiredAccess, GlobalCliOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import type { NodeAndStageFilterOptions } from './options.ts';

@@ -8,10 +8,10 @@ import { findDrainedNode, type DrainedNode } from '../engine/journal/drained-nod
 import { CommandRefusedError } from './errors.ts';
 import type { CliSession } from './session.ts';
 import { notStartedOutput } from './json/status.ts';
-import { maxRecentRunsToInspect } from '../engine/journal/run-index.ts';
-import { canBePassed } from '../engine/schedules/reservations.ts';
-import { withCurrentResumeDate } from '../engine/safety/time-left.ts';
-import { matchRunId } from '../engine/journal/stored-runs.ts';
+import { maxRecentRunsToInspect } from '../engine/stored-runs/run-index.ts';
+import { canBePassed } from '../engine/paused-runs/reservations.ts';
+import { withCurrentResumeDate } from '../engine/maintenance-windows/time-left.ts';
+import { matchRunId } from '../engine/stored-runs/stored-runs.ts';
 import type { RunTrigger } from '../gates/admission/admission.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 

@@ -9,7 +9,7 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import { getFinishedRunExitCode, getPostponedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 import { isPausedForMaintenance } from '../engine/journal/drained-node.ts';
-import { markIfInterrupted } from '../engine/journal/outcome.ts';
+import { markIfInterrupted } from '../engine/outcome/outcome.ts';
 import { noRunOutput, runStatusOutput } from './json/status.ts';
 import { formatRunLogLines } from '../logging/run-log.ts';
 import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from './progress.ts';

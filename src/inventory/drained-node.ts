@@ -3,7 +3,7 @@ import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { InventoryRow } from '../model/inventory/inventory.ts';
-import { readRun } from '../engine/journal/stored-runs.ts';
+import { readRun } from '../engine/stored-runs/stored-runs.ts';
 import type { StateStore } from '../ports/store.ts';
 
 /** Other runs may have followed the drain. Without one, this returns the last run. */

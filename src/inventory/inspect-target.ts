@@ -8,8 +8,8 @@ import { optionalQuery, runQueries, tryQuery } from '../clients/core/query.ts';
 import { osVersionQuery } from '../clients/linux/support-dates.ts';
 import { backupServerPackage } from '../clients/proxmox/backup-server.ts';
 import type { Config } from '../config/schema.ts';
-import { refreshHostLists, type KnownMachines } from '../engine/planning/refresh-package-lists.ts';
-import type { Runtime } from '../engine/runtime.ts';
+import { refreshHostLists, type KnownMachines } from '../engine/package-lists/refresh-package-lists.ts';
+import type { Runtime } from '../engine/context/runtime.ts';
 import { formatCephDaemons, listOutdatedCephDaemons } from '../model/cluster/ceph.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { KernelFacts } from '../model/cluster/node.ts';
@@ -26,18 +26,22 @@ import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/mach
 import { listGuestsUsingMachineStorage } from '../gates/disruption/dependencies.ts';
 import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
-import { findDependencyObstacle } from '../stages/os-patching/dependency-obstacles.ts';
-import { findFullPool } from '../stages/os-patching/pools/host-fault.ts';
-import { chooseProtection } from '../stages/os-patching/protection.ts';
-import { summarizePendingUpdates, type MachineInspection, type PatchableMachineInspection } from '../stages/os-patching/inspection.ts';
+import { findDependencyObstacle } from '../stages/os-patching/dependencies/dependency-obstacles.ts';
+import { findFullPool } from '../stages/os-patching/storage/host-fault.ts';
+import { chooseProtection } from '../stages/os-patching/plan/protection.ts';
+import {
+  summarizePendingUpdates,
+  type MachineInspection,
+  type PatchableMachineInspection,
+} from '../stages/os-patching/inspection/inspection.ts';
 import {
   applianceProductsByMachineKind,
   getEffectiveMachineConfig,
   getMachineId,
   type MachineToPatch,
-} from '../stages/os-patching/machine.ts';
-import { findSkipByAllSchedules } from '../stages/os-patching/unmarked-updates.ts';
-import { findRestartBlocker } from '../stages/os-patching/plan-machine.ts';
+} from '../stages/os-patching/machine/machine.ts';
+import { findSkipByAllSchedules } from '../stages/os-patching/inspection/unmarked-updates.ts';
+import { findRestartBlocker } from '../stages/os-patching/plan/plan-machine.ts';
 import { isProxmoxVeRepository } from '../model/cluster/repository-origin.ts';
 import { findPresentCeph } from '../stages/pve/discovery/node-selectors.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
@@ -53,7 +57,7 @@ import { getRejectionScope, listRejectedVersionsInUse, listRejectionsFor } from 
 import { updateWithheldVersions } from '../model/packages/withheld.ts';
 import { getNodeSettings } from '../config/node-settings.ts';
 import { findRebootRemedy } from '../stages/pve/plan/reboot-decision.ts';
-import type { PatchHistory } from '../stages/os-patching/withhold-updates.ts';
+import type { PatchHistory } from '../stages/os-patching/inspection/withhold-updates.ts';
 import { packageManagerDrivers, findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
 
 export interface InspectionContext {

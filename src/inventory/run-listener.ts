@@ -1,6 +1,6 @@
 /** Refreshes the inventory when a run has finished, and defers that when it has paused or was cancelled. */
 import type { RunState } from '../engine/journal/run-state.ts';
-import type { Runtime } from '../engine/runtime.ts';
+import type { Runtime } from '../engine/context/runtime.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
 import { finishesWithinTimeout } from '../ports/clock.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';

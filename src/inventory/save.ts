@@ -3,7 +3,7 @@ import { readInventory, writeInventory } from '../engine/inventory/inventory-fil
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { mergeInventories } from '../model/inventory/merge.ts';
 import type { Ports } from '../ports/ports.ts';
-import { withStoreLock } from '../engine/store-lock.ts';
+import { withStoreLock } from '../engine/locks/store-lock.ts';
 
 export class InventoryBusyError extends Error {
   override readonly name = 'InventoryBusyError';

@@ -1,7 +1,7 @@
 /** Prevents a plan from reporting "nothing to do" for a machine whose package lists are so old that they may hide updates. */
 import { readPackageListsFetchedAtMs } from '../clients/apt/package-lists.ts';
 import { readInventory } from '../engine/inventory/inventory-file.ts';
-import type { Runtime } from '../engine/runtime.ts';
+import type { Runtime } from '../engine/context/runtime.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { resolvePackageListTime } from '../model/inventory/merge.ts';
 import { explainStalePackageLists } from '../model/inventory/status.ts';

@@ -3,7 +3,7 @@ import { decideGuestSelection } from '../config/guest-patching.ts';
 import { findMachineConfigByVmid } from '../config/machine-settings.ts';
 import { isGuestEnrolled } from '../gates/machine-health/health-baseline.ts';
 import type { Config } from '../config/schema.ts';
-import { HostRegistry } from '../engine/host-registry.ts';
+import { HostRegistry } from '../engine/context/host-registry.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../model/guests/guest.ts';
@@ -14,7 +14,7 @@ import type { Host } from '../ports/shell.ts';
 import { getNotRunningSkipReason, selectGuestsToPatch } from '../stages/guests/select-guests.ts';
 import { selectMachinesToPatch } from '../stages/machines/select-machines.ts';
 import { skipGuestsWithoutBackup } from '../stages/os-patching/backup/required-backup.ts';
-import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine.ts';
+import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine/machine.ts';
 import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';
 

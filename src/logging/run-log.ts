@@ -33,7 +33,7 @@ import { summarizeCveResults } from '../model/cves/run-results.ts';
 import { judgeHookResult } from '../gates/run-control/hooks.ts';
 import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/run/hook.ts';
 import { formatRollbackTarget } from '../model/run/rollback.ts';
-import { getRunOutcome } from '../engine/journal/outcome.ts';
+import { getRunOutcome } from '../engine/outcome/outcome.ts';
 import { formatRunScope } from '../model/plan/targets.ts';
 import { describeCopy } from '../model/records/guest-copy.ts';
 import { parseWaveName } from '../engine/journal/turn-waves.ts';

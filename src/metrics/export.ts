@@ -14,9 +14,9 @@ import { finishesWithinTimeout } from '../ports/clock.ts';
 import type { StateStore } from '../ports/store.ts';
 import { addDeadlinesToMetrics } from './deadlines.ts';
 import { formatPrometheusMetrics } from './prometheus-format.ts';
-import { readStepProgress } from '../engine/journal/progress.ts';
-import { readClusterHold } from '../engine/safety/cluster-hold.ts';
-import { readMachinePatchStatuses } from '../engine/lifecycle/query-stages.ts';
+import { readStepProgress } from '../engine/stored-runs/progress.ts';
+import { readClusterHold } from '../engine/holds/cluster-hold.ts';
+import { readMachinePatchStatuses } from '../engine/planning/query-stages.ts';
 import {
   addSchedulesToMetricsHistory,
   areAllNodesScheduled,
@@ -28,8 +28,8 @@ import {
   buildRunMetrics,
   type NextRunForecast,
 } from './collect.ts';
-import { listRuns, readLatestAndUnfinishedRuns, readRun } from '../engine/journal/stored-runs.ts';
-import type { Runtime } from '../engine/runtime.ts';
+import { listRuns, readLatestAndUnfinishedRuns, readRun } from '../engine/stored-runs/stored-runs.ts';
+import type { Runtime } from '../engine/context/runtime.ts';
 import { type RunState, isRunOver } from '../engine/journal/run-state.ts';
 import { listGuestUpdateStatuses } from '../stages/guests/list-guests.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
@@ -40,7 +40,7 @@ import {
   readMetricsHistory,
   writeMetricsHistory,
   type MetricsHistory,
-} from '../engine/journal/metrics-history.ts';
+} from '../engine/stored-runs/metrics-history.ts';
 import { readInventory } from '../engine/inventory/inventory-file.ts';
 import { collectInventory, type CollectedInventory } from '../inventory/refresh.ts';
 import { saveRefreshedInventory } from '../inventory/save.ts';
@@ -55,7 +55,7 @@ import { reviewOpenProblems } from '../inventory/problems/review-problems.ts';
 import { readMachineRecords } from '../engine/records/record-store.ts';
 import { applyRunToRecords } from '../engine/records/apply-run.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
-import { getRunOutcome } from '../engine/journal/outcome.ts';
+import { getRunOutcome } from '../engine/outcome/outcome.ts';
 
 export interface MetricsWriter {
   /**

@@ -12,7 +12,7 @@ import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts'
 import { getNotificationRunFields, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
-import { readTurn } from '../engine/journal/turn-state.ts';
+import { readTurn } from '../engine/turns/turn-state.ts';
 
 type Announcement = RunEventPayload<'reboot.announced'>;
 

@@ -1,8 +1,8 @@
 /** Lists what keeps a finished run from being a plain success. Each remark has an identity that does not depend on its wording. */
-import { hasTurnFailed, wasTurnSkipped } from '../engine/journal/outcome.ts';
+import { hasTurnFailed, wasTurnSkipped } from '../engine/outcome/outcome.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import { listSkippedMachines } from '../engine/journal/skipped-machines.ts';
-import { isSkipExpected } from '../engine/journal/unpatched-machines.ts';
+import { listSkippedMachines } from '../engine/outcome/skipped-machines.ts';
+import { isSkipExpected } from '../engine/outcome/unpatched-machines.ts';
 import { formatUnexpectedGuestState, needsNoAction } from '../model/guests/final-guest-state.ts';
 import { isSkippedAsUpToDate } from '../model/plan/plan.ts';
 import { getStepKindWithoutStage } from '../model/plan/step.ts';

@@ -1,6 +1,6 @@
 /** Defines how notifications and metrics observe a run. */
 import type { RunState } from '../engine/journal/run-state.ts';
-import type { RunExecutionResult } from '../engine/lifecycle/execute-run.ts';
+import type { RunExecutionResult } from '../engine/run-execution/execute-run.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';

@@ -44,7 +44,7 @@ import { formatDrainOutcome, formatMaintenanceDuration, getDrainStatus } from '.
 import { buildDrainReminderNotification, buildNodeDrainedNotification } from './drain-messages.ts';
 import type { ReminderOccasion } from './run-listener.ts';
 import { formatRollbackTarget } from '../model/run/rollback.ts';
-import { getRunOutcome, hasRunFailures } from '../engine/journal/outcome.ts';
+import { getRunOutcome, hasRunFailures } from '../engine/outcome/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { formatScheduleOption } from '../model/run/run-schedule.ts';
 import { listRemarks } from './remarks.ts';

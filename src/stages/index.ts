@@ -1,5 +1,5 @@
 /** Lists the stages of a run in order. To add a stage, create a folder next to this file and add the stage to `later`. */
-import type { Stages } from '../engine/runtime.ts';
+import type { Stages } from '../engine/context/runtime.ts';
 import { certificatesStage } from './certificates/stage.ts';
 import { prometheusExporterSetupStage } from './exporters/stage.ts';
 import { guestPatchingStage } from './guests/stage.ts';

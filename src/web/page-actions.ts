@@ -1,6 +1,6 @@
 /** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
-import { lastStartSchema } from '../engine/lifecycle/last-start.ts';
+import { lastStartSchema } from '../engine/stored-runs/last-start.ts';
 import { maxRunReasonLength } from '../model/run/audit.ts';
 import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 import { approvalFactsSchema, scheduleFactsSchema, scheduleNameSchema } from './schedule-facts.ts';

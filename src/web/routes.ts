@@ -11,7 +11,7 @@ import { renderHtmlReport } from '../report/html/html-report.ts';
 import { cssColourVariables } from '../report/html/stylesheet.ts';
 import { buildRunReport } from '../report/run-report/run-report.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../engine/journal/journal.ts';
-import { findPlanByDigest, readNewestFullPlan } from '../engine/planning/saved-plans.ts';
+import { findPlanByDigest, readNewestFullPlan } from '../engine/approval/saved-plans.ts';
 import { isRunOver, type RunState } from '../engine/journal/run-state.ts';
 import { createCachingLoginVerifier } from './auth/login-cache.ts';
 import { verifyLogin, type WebAccount } from './auth/login.ts';

@@ -1,7 +1,7 @@
 /** The things that can go wrong in a run on any cluster, each at a moment that a seed chooses. */
 import type { RandomStream } from '../../sim/runtime/random.ts';
 import type { WorldEvent } from '../../sim/world/events.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 
 interface RunDisturbance {

@@ -5,7 +5,7 @@ import type { ClusterMetrics } from '../../src/model/metrics.ts';
 import { refreshRunMetrics } from '../../src/metrics/export.ts';
 import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
 import { buildRunStatusJson, formatRunStatus } from '../../src/report/status/status.ts';
-import { readLatestAndUnfinishedRuns } from '../../src/engine/journal/stored-runs.ts';
+import { readLatestAndUnfinishedRuns } from '../../src/engine/stored-runs/stored-runs.ts';
 import type { ShellHooks } from '../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const libc = { name: 'libc6', from: '2.41-12', to: '2.41-13' };

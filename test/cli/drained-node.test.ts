@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replayJournalEntries } from '../../src/engine/journal/run-state-reducer.ts';
-import { readEarlierRuns } from '../../src/engine/journal/stored-runs.ts';
+import { readEarlierRuns } from '../../src/engine/stored-runs/stored-runs.ts';
 import { formatPlainTextBody, isSilentNotification, type NotificationMessage } from '../../src/model/notifications/message.ts';
 import { buildStepDurationStats } from '../../src/report/estimates/step-durations.ts';
 import { renderLiveViewFrame } from '../../src/report/status/live-frame.ts';

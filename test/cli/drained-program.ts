@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import { getJournalPath, parseJournal } from '../../src/engine/journal/journal.ts';
-import { listRuns } from '../../src/engine/journal/stored-runs.ts';
+import { listRuns } from '../../src/engine/stored-runs/stored-runs.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestSpec, StorageSpec } from '../../sim/world/spec.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const dayMs = 86_400_000;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { Exit } from '../../src/cli/exit-codes.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import { shippedRecipes } from '../../src/model/recipes/shipped-recipes.mjs';
 import { approvePlan, readReport, runTimer } from './approved-versions/program.ts';
 import type { SimulatedProgram } from './simulated-program.ts';

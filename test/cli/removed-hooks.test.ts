@@ -1,7 +1,7 @@
 /** A hook that is removed from the configuration during a run is not dropped without a decision. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const pool = { for: 'nodes', before: ['/bin/leave', 'hunter2'], after: ['/bin/join', 'hunter2'] };

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { Exit } from '../../src/cli/exit-codes.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ProcessStoppedError } from '../../src/engine/lifecycle/control-requests.ts';
+import { ProcessStoppedError } from '../../src/engine/requests/control-requests.ts';
 import { executeStep } from '../../src/engine/steps/execute-step.ts';
 import { EngineHarness, runInlineScenario } from './harness.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { threeNodeWorld } from '../../sim/world/presets.ts';
 import { executeStep } from '../../src/engine/steps/execute-step.ts';
-import type { StepHandler, StepProbeResult } from '../../src/engine/steps/step-handler.ts';
+import type { StepHandler, StepProbeResult } from '../../src/engine/context/step-handler.ts';
 import type { MachineDependency } from '../../src/gates/disruption/disruption.ts';
 import { buildNodeStepId, type NodeStep, type NodeStepKind, type Step } from '../../src/model/plan/step.ts';
 import { knownValue, type QueryResult } from '../../src/model/query-result.ts';

@@ -10,7 +10,7 @@ import { threeNodeWorld } from '../../sim/world/presets.ts';
 import { World } from '../../sim/world/world.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
-import type { RunExecutionResult } from '../../src/engine/lifecycle/execute-run.ts';
+import type { RunExecutionResult } from '../../src/engine/run-execution/execute-run.ts';
 import { createInventoryListener } from '../../src/inventory/run-listener.ts';
 import { DiskFullError, type StateStore } from '../../src/ports/store.ts';
 import { patchRunStages } from '../../src/stages/index.ts';

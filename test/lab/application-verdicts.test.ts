@@ -7,10 +7,10 @@ import type { Suite } from '../../lab/suite.ts';
 import type { HostShell } from '../../src/clients/core/command.ts';
 import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';
 import type { CommandResult, ShellCommand } from '../../src/ports/shell.ts';
-import { compareHealth, listHealthProblems } from '../../src/stages/os-patching/verification/compare-health.ts';
-import { observeBaseline, observeMachine, observeStartup } from '../../src/stages/os-patching/verification/observe-machine.ts';
-import type { MachineHealthBaseline } from '../../src/stages/os-patching/verification/recorded-baseline.ts';
-import { advanceVerdict, type HealthVerdict } from '../../src/stages/os-patching/verification/verdict.ts';
+import { compareHealth, listHealthProblems } from '../../src/stages/os-patching/health/compare-health.ts';
+import { observeBaseline, observeMachine, observeStartup } from '../../src/stages/os-patching/health/observe-machine.ts';
+import type { MachineHealthBaseline } from '../../src/stages/os-patching/health/recorded-baseline.ts';
+import { advanceVerdict, type HealthVerdict } from '../../src/stages/os-patching/verdict/verdict.ts';
 
 const limitMs = 20 * 60_000;
 

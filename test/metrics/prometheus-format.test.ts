@@ -14,7 +14,7 @@ import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { node, clusterState } from '../builders/cluster.ts';
 import { missing, ran } from '../monitoring/programs.ts';
 import { at, packages, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
-import { addRunToMetricsHistory, type MetricsHistory } from '../../src/engine/journal/metrics-history.ts';
+import { addRunToMetricsHistory, type MetricsHistory } from '../../src/engine/stored-runs/metrics-history.ts';
 
 const empty: MetricsHistory = { nodes: {} };
 

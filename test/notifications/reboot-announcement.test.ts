@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { presetWorlds } from '../../sim/world/presets.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { Mailer } from '../../src/ports/mail.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { MachineOutcome, NamedMachineOutcome, RunOutcome } from '../../src/model/run/outcome.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';

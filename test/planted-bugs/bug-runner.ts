@@ -1,5 +1,5 @@
 /** Runs proxroll with one planted bug and reports which invariants were violated. */
-import type { NodeStepHandlers } from '../../src/engine/steps/step-handler.ts';
+import type { NodeStepHandlers } from '../../src/engine/context/step-handler.ts';
 import { invariants } from '../../sim/invariants/index.ts';
 import { runScenario } from '../../sim/scenario/runner.ts';
 import type { AgentMain } from '../../sim/scenario/runner.ts';

@@ -1,7 +1,7 @@
 /** Planted bugs in the return of guests to their node. */
-import { ignoringControlRequests } from '../../src/engine/lifecycle/control-requests.ts';
-import type { RunContext } from '../../src/engine/run-context.ts';
-import type { NodeStepHandlers } from '../../src/engine/steps/step-handler.ts';
+import { ignoringControlRequests } from '../../src/engine/requests/control-requests.ts';
+import type { RunContext } from '../../src/engine/context/run-context.ts';
+import type { NodeStepHandlers } from '../../src/engine/context/step-handler.ts';
 import type { PlantedBug } from './bugs.ts';
 
 const containerVmids = [121, 122, 123, 124, 125, 126, 127];

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as passes } from 'node:timers/promises';
 import { createFileStateStore } from '../../src/adapters/files/file-store.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
+import { startOrResumeRun } from '../../src/engine/start-and-resume/start-or-resume.ts';
 import { SimAgent } from '../../sim/runtime/agent.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import { SimDisk } from '../../sim/runtime/store.ts';

@@ -1,7 +1,7 @@
 /** Whole runs of the simulator, for what only a long and real journal can show. */
 import { configSchema } from '../../src/config/schema.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
+import { startOrResumeRun } from '../../src/engine/start-and-resume/start-or-resume.ts';
 import { SimAgent } from '../../sim/runtime/agent.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';

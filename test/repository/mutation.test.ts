@@ -45,9 +45,9 @@ test('treats sentences as wording, but not codes, paths or separators', () => {
 test('excludes wording in the engine, but not in the gates or in a client', () => {
   const excludesWording = (name: string) => listAreas().find((area) => area.name === name)?.excludesWording;
   const names = [
-    'engine/safety/time-left',
-    'engine/planning/approval',
-    'engine/steps/failures',
+    'engine/maintenance-windows/time-left',
+    'engine/approval/approval',
+    'engine/errors/failures',
     'gates/admission/admission',
     'stages/pve/clients/boot/rollback-pin',
   ];

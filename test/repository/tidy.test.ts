@@ -43,12 +43,12 @@ const runState = [
   'src/engine/journal/run-state.ts',
   'src/engine/journal/run-state-reducer.ts',
   'src/engine/journal/drained-node.ts',
-  'src/engine/journal/outcome.ts',
-  'src/engine/journal/machine-changes.ts',
-  'src/engine/journal/skipped-machines.ts',
-  'src/engine/journal/turn-state.ts',
+  'src/engine/outcome/outcome.ts',
+  'src/engine/turns/machine-changes.ts',
+  'src/engine/outcome/skipped-machines.ts',
+  'src/engine/turns/turn-state.ts',
   'src/engine/journal/turn-waves.ts',
-  'src/engine/journal/unpatched-machines.ts',
+  'src/engine/outcome/unpatched-machines.ts',
 ];
 
 /** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
@@ -67,7 +67,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   // Output code sees only the state that is derived from a run's journal.
   'src/report/': [...foundation, ...runState],
   'src/logging/': [...foundation, ...runState, 'src/report/'],
-  'src/notifications/': [...foundation, ...runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
+  'src/notifications/': [...foundation, ...runState, 'src/engine/run-execution/execute-run.ts', 'src/report/'],
   'src/inventory/': [...foundation, 'src/engine/', 'src/stages/', 'src/notifications/run-listener.ts'],
   'src/metrics/': [
     ...foundation,
@@ -100,9 +100,9 @@ const engineAndStages = sources.filter(({ path }) => /^src\/(engine|stages)\//.t
 
 test('engine and stage code sleeps only in the one wait, and in the timers of background work', () => {
   const sleeping = engineAndStages.filter(({ text }) => /\.sleep\b|\b(sleep|finishesWithinTimeout)\(/.test(text)).map(({ path }) => path);
-  assert.deepEqual(sleeping, ['src/engine/steps/background.ts', 'src/engine/steps/wait.ts']);
+  assert.deepEqual(sleeping, ['src/engine/waiting/background.ts', 'src/engine/waiting/wait.ts']);
   const awaitingTimer = engineAndStages.filter(({ text }) => /\bawait startTimer\b/.test(text)).map(({ path }) => path);
-  assert.deepEqual(awaitingTimer, ['src/engine/steps/background.ts']);
+  assert.deepEqual(awaitingTimer, ['src/engine/waiting/background.ts']);
 });
 
 /** Returns true if a loop that does not walk through a collection contains an `await`. It relies on the formatter's indentation. */
@@ -124,8 +124,8 @@ test('engine and stage code polls only in the one wait', () => {
     [
       // This loop hands out machines, and waits only for a turn to end.
       'src/engine/machines/machine-turns.ts',
-      'src/engine/steps/background.ts',
-      'src/engine/steps/wait.ts',
+      'src/engine/waiting/background.ts',
+      'src/engine/waiting/wait.ts',
     ],
   );
 });
@@ -148,14 +148,14 @@ const calendarFiles: readonly string[] = [
   'src/engine/schedules/failed-starts.ts',
   'src/engine/schedules/update-queue.ts',
   'src/engine/alertmanager/connection.ts',
-  'src/engine/lifecycle/begin-run.ts',
-  'src/engine/safety/backup-job-gate.ts',
+  'src/engine/start-and-resume/begin-run.ts',
+  'src/engine/backup-jobs/backup-job-gate.ts',
   'src/engine/schedules/unfinished-runs.ts',
   'src/stages/certificates/stage.ts',
   'src/stages/certificates/steps/issue.ts',
   'src/stages/machines/served-storages.ts',
   'src/stages/machines/steps/wait-until-idle.ts',
-  'src/stages/os-patching/copies/own-snapshots.ts',
+  'src/stages/os-patching/retention/own-snapshots.ts',
   'src/stages/pve/discovery/backup-servers.ts',
   'src/stages/pve/migration/replica-sync.ts',
   'src/stages/unifi/device-ssh.ts',
@@ -175,7 +175,8 @@ test('the decisions about guests are synchronous, and see no port and no run con
   assert.ok(decisions.length > 0);
   const impure = decisions.filter(
     ({ text, imports }) =>
-      /\b(await|async|Promise)\b/.test(text) || imports.some((path) => /^src\/(ports\/|adapters\/|engine\/run-context)/.test(path)),
+      /\b(await|async|Promise)\b/.test(text) ||
+      imports.some((path) => /^src\/(ports\/|adapters\/|engine\/context\/run-context)/.test(path)),
   );
   assert.deepEqual(
     impure.map(({ path }) => path),
@@ -240,8 +241,64 @@ test('the clients of a stage depend only on that stage and on what clients may i
   assert.deepEqual(wrong, []);
 });
 
-test('each node folder imports only the folders before it', () => {
-  const folders = [
+/** Lists the subfolders from the lowest to the highest. The files directly in the parent folder come after all of them. */
+const folderOrders: Readonly<Record<string, readonly string[]>> = {
+  'src/engine/': [
+    'state-files',
+    'inventory',
+    'journal',
+    'turns',
+    'outcome',
+    'requests',
+    'context',
+    'stored-runs',
+    'waiting',
+    'errors',
+    'locks',
+    'targets',
+    'maintenance-windows',
+    'holds',
+    'paused-runs',
+    'service-options',
+    'records',
+    'hooks',
+    'alertmanager',
+    'backup-jobs',
+    'health',
+    'approval',
+    'run-spec',
+    'planning',
+    'package-lists',
+    'disruptions',
+    'steps',
+    'machines',
+    'cves',
+    'cancel-and-postpone',
+    'run-execution',
+    'schedules',
+    'start-and-resume',
+  ],
+  'src/stages/os-patching/': [
+    'clients',
+    'machine',
+    'selection',
+    'package-managers',
+    'health',
+    'dependencies',
+    'guest-tasks',
+    'verdict',
+    'storage',
+    'snapshot-repair',
+    'retention',
+    'snapshots',
+    'backup',
+    'rollback',
+    'restart-need',
+    'inspection',
+    'plan',
+    'steps',
+  ],
+  'src/stages/pve/': [
     'placement',
     'clients',
     'discovery',
@@ -253,18 +310,24 @@ test('each node folder imports only the folders before it', () => {
     'migration',
     'steps',
     'rollout',
-  ].map((name) => `src/stages/pve/${name}/`);
-  const floor = (path: string) => folders.findIndex((folder) => path.startsWith(folder));
-  const nodes = readSources('src/stages/pve').filter(({ path }) => path !== 'src/stages/pve/stage.ts');
-  const wrong = nodes.flatMap(({ path, imports }) =>
-    imports.filter((other) => floor(other) > floor(path)).map((other) => `${path} imports ${other}`),
-  );
-  assert.deepEqual(wrong, []);
-  assert.deepEqual(
-    nodes.filter(({ path }) => floor(path) === -1).map(({ path }) => path),
-    [],
-  );
-});
+  ],
+};
+
+for (const [parent, folders] of Object.entries(folderOrders)) {
+  test(`every folder of ${parent} has a place in the order`, () => {
+    const present = sources.flatMap(({ path }) => new RegExp(`^${parent}([^/]+)/`).exec(path)?.[1] ?? []);
+    assert.deepEqual([...new Set(present)].sort(), [...folders].sort());
+  });
+
+  test(`each folder of ${parent} imports only the folders before it`, () => {
+    const prefixes = [...folders.map((name) => `${parent}${name}/`), parent];
+    const getRank = (path: string): number => prefixes.findIndex((prefix) => path.startsWith(prefix));
+    const wrong = sources
+      .filter(({ path }) => path.startsWith(parent))
+      .flatMap(({ path, imports }) => imports.filter((other) => getRank(other) > getRank(path)).map((other) => `${path} imports ${other}`));
+    assert.deepEqual(wrong, []);
+  });
+}
 
 /** Returns each group of files that import one another, directly or indirectly. Imports of types count too. */
 function findImportCycles(files: readonly Pick<Source, 'path' | 'imports'>[]): readonly (readonly string[])[] {
@@ -287,7 +350,7 @@ test('recognises an import cycle', () => {
 
 test('there are no import cycles, except between the types of the run context, the runtime and the step handlers', () => {
   // These types are recursive: a handler receives the context, whose runtime holds the stages with their handlers.
-  const recursiveTypes = ['src/engine/run-context.ts', 'src/engine/runtime.ts', 'src/engine/steps/step-handler.ts'];
+  const recursiveTypes = ['src/engine/context/run-context.ts', 'src/engine/context/runtime.ts', 'src/engine/context/step-handler.ts'];
   assert.deepEqual(findImportCycles(sources), [recursiveTypes]);
   const valueImports = sources
     .filter(({ path }) => recursiveTypes.includes(path))

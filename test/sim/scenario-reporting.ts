@@ -5,7 +5,7 @@ import { readSecrets } from '../../src/config/secrets.ts';
 import { formatNotificationSubject } from '../../src/model/notifications/message.ts';
 import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
 import { createNotifier } from '../../src/notifications/notifier.ts';
-import type { Runtime } from '../../src/engine/runtime.ts';
+import type { Runtime } from '../../src/engine/context/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
 import type { RunListener } from '../../src/notifications/run-listener.ts';
 import { createAlarmLog } from '../../src/cli/actions/alarm-log.ts';

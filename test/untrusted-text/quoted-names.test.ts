@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { clusterMembersQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
 import { formatClearHaErrorHint } from '../../src/model/guests/guest.ts';
 import { formatBackupRemoval } from '../../src/stages/os-patching/clients/vzdump.ts';
-import { formatDeleteSnapshotCommand } from '../../src/stages/os-patching/rollback/snapshot-steps.ts';
+import { formatDeleteSnapshotCommand } from '../../src/stages/os-patching/snapshots/snapshot-steps.ts';
 import { parsed } from '../clients/command-results.ts';
 
 test('quotes the name of a snapshot', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
-import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import { writeInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { skipUnlessInstalled } from '../support/required-programs.ts';
 import { toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';

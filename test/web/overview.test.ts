@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { inventoryPath, writeInventory } from '../../src/engine/inventory/inventory-file.ts';
-import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import type { Inventory } from '../../src/model/inventory/inventory.ts';
 import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
 import type { WebUiRootOnlyData } from '../../src/web/page-actions.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import { toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { answering, type Answering } from './page-fixture.ts';
 import { listActions } from './page-text.ts';

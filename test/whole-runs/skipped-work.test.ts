@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestSpec, NodeSpec } from '../../sim/world/spec.ts';
-import { readRun } from '../../src/engine/journal/stored-runs.ts';
-import { leavesWorkDue } from '../../src/engine/journal/work-due.ts';
+import { readRun } from '../../src/engine/stored-runs/stored-runs.ts';
+import { leavesWorkDue } from '../../src/engine/outcome/work-due.ts';
 import { readOpenProblems } from '../../src/engine/records/record-store.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { installUnattended } from '../engine/schedules/unattended-site.ts';

@@ -8,7 +8,7 @@ import { CallFaultInjector } from '../../sim/runtime/call-faults.ts';
 import { ActionScheduler } from '../../sim/scenario/action-scheduler.ts';
 import { parseScenario, type Scenario, type ScenarioAction } from '../../sim/scenario/scenario.ts';
 import { getProblemExplanationsByCode } from '../../src/cli/commands/explain.ts';
-import { sendControlRequest } from '../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { fromStoredEvent } from '../../src/model/stored-names.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';

@@ -1,6 +1,6 @@
 /** The owner, who approves plans and answers paused runs, often days late. They never start a run, so a lost start shows as a late fix. */
 import { RandomStream } from '../../sim/runtime/random.ts';
-import { readApprovedPlan } from '../../src/engine/planning/approval.ts';
+import { readApprovedPlan } from '../../src/engine/approval/approval.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 import { isApprovalOutdated } from './fix-rules.ts';
 import { getDayNumber, isFirstSunday, repeatDaily } from './local-time.ts';

@@ -3,7 +3,7 @@
  * the run reads them, so that their receivers also learn of the end. It also stores the alerts, which outlast runs.
  */
 import { z } from 'zod';
-import { readJsonFile } from '../../engine/json-file.ts';
+import { readJsonFile } from '../../engine/state-files/json-file.ts';
 import { notificationKinds, notificationSeverities, type Alarm } from '../../model/notifications/message.ts';
 import type { StateStore } from '../../ports/store.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type AlertObservation,
 } from '../../notifications/alerts.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
-import { withStoreLock } from '../../engine/store-lock.ts';
+import { withStoreLock } from '../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { Clock } from '../../ports/clock.ts';
 

@@ -1,6 +1,6 @@
 /** Performs `proxroll check GUEST --release`. */
-import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { resolveTargets } from '../../engine/targets/resolve-targets.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';

@@ -1,6 +1,6 @@
 /** Performs `proxroll check --release`. */
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { assessReleaseUpgrade, type ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';

@@ -15,27 +15,27 @@ import { hasNamedSchedules } from '../../config/schedules.ts';
 import { followTimer, readOverdueDefaultSchedule, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { defaultConfigFile } from '../../config/source.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { readApproval, readApprovedPlan, readApprovedTargets, saveApproval, withdrawApprovals } from '../../engine/planning/approval.ts';
-import { fetchPlanChangelogs } from '../../engine/planning/changelogs.ts';
+import { readApproval, readApprovedPlan, readApprovedTargets, saveApproval, withdrawApprovals } from '../../engine/approval/approval.ts';
+import { fetchPlanChangelogs } from '../../engine/cves/plan-changelogs.ts';
 import {
   readPendingPauseOrCancel,
   readCancelRequest,
   clearControlRequest,
   sendControlRequest,
-} from '../../engine/lifecycle/control-requests.ts';
-import { clearRequester, readAndClearRequester, saveRequester } from '../../engine/lifecycle/requester.ts';
-import { readNewestStartAttempt } from '../../engine/lifecycle/last-start.ts';
-import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/planning/advance-notice.ts';
-import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/lifecycle/run-request.ts';
+} from '../../engine/requests/control-requests.ts';
+import { clearRequester, readAndClearRequester, saveRequester } from '../../engine/requests/requester.ts';
+import { readNewestStartAttempt } from '../../engine/stored-runs/last-start.ts';
+import { markUpcomingRunAnnounced, wasUpcomingRunAnnounced } from '../../engine/schedules/advance-notice.ts';
+import { deleteUnusedRunRequest, isSafeSystemdArgument, saveRunRequest } from '../../engine/service-options/run-request.ts';
 import {
   isRunAddressed,
   listUnfinishedRuns,
   writeResumeMarker,
   removeResumeMarker,
   watchForChangedRun,
-} from '../../engine/journal/stored-runs.ts';
-import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/planning/saved-plans.ts';
-import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/runtime.ts';
+} from '../../engine/stored-runs/stored-runs.ts';
+import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from '../../engine/approval/saved-plans.ts';
+import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/context/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.ts';
@@ -71,31 +71,31 @@ import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
 import { reportKilledService } from './killed-service.ts';
-import { saveUndrainRequest } from '../../engine/lifecycle/undrain-request.ts';
+import { saveUndrainRequest } from '../../engine/requests/undrain-request.ts';
 import { createOrphanedDrainActions } from './orphaned-drain-actions.ts';
 import { createRejectionActions } from './rejection-actions.ts';
-import { planRollback } from '../../engine/lifecycle/begin-rollback.ts';
-import { findRunAwaitingRollback } from '../../engine/lifecycle/take-over.ts';
+import { planRollback } from '../../engine/start-and-resume/begin-rollback.ts';
+import { findRunAwaitingRollback } from '../../engine/start-and-resume/take-over.ts';
 import { recordPlanning } from '../../engine/planning/record-planning.ts';
-import { withKernelPolicy } from '../../engine/planning/kernel-policy.ts';
-import { withApprovedVersions } from '../../engine/planning/approved-versions.ts';
+import { withKernelPolicy } from '../../engine/approval/kernel-policy.ts';
+import { withApprovedVersions } from '../../engine/approval/approved-versions.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { cancelWaitingStarts } from './dropped-starts.ts';
 import { listUnreportedStarts, readLastFailedStart, watchForLostStarts } from '../../engine/schedules/failed-starts.ts';
-import { pauseWaitingRuns } from '../../engine/schedules/waiting-runs.ts';
-import { withReservations } from '../../engine/lifecycle/other-runs.ts';
-import { holdsUpRequest, holdsUpSchedule } from '../../engine/schedules/reservations.ts';
+import { pauseWaitingRuns } from '../../engine/paused-runs/waiting-runs.ts';
+import { withReservations } from '../../engine/start-and-resume/other-runs.ts';
+import { holdsUpRequest, holdsUpSchedule } from '../../engine/paused-runs/reservations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { withLimitsAsSettings } from '../../config/node-settings.ts';
 import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readScheduleQueue } from '../../engine/schedules/queue.ts';
 import { listRetries } from '../../engine/schedules/retries.ts';
-import { readClusterHoldFile } from '../../engine/safety/cluster-hold.ts';
-import { applyRunSpec } from '../../engine/lifecycle/set-up-run.ts';
+import { readClusterHoldFile } from '../../engine/holds/cluster-hold.ts';
+import { applyRunSpec } from '../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun, type RunSpec } from '../../model/run/run-spec.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {

@@ -1,12 +1,12 @@
 /** Reminds the administrator of a node that is still drained, at most once a day, and of a run that is still paused. */
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
+import { readLatestAndUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { ReminderOccasion, RunListener } from '../../notifications/run-listener.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
-import { readOrphanedDrain } from '../../engine/lifecycle/orphaned-drain.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { readOrphanedDrain } from '../../engine/locks/orphaned-drain.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { getLocalDay } from '../../model/time/time-zone.ts';
 import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 

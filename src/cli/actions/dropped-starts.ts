@@ -1,13 +1,13 @@
 /** Finds the starts of schedules that `proxroll cancel` has to name, because the cancellation does not release them. */
 import { listSchedules } from '../../config/schedules.ts';
-import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { readLastStartAttempt } from '../../engine/stored-runs/last-start.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { dropWaitingStarts, listStartsToDrop } from '../../engine/schedules/take-turns.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
 import { describeMissedStart } from '../../engine/schedules/missed-starts.ts';
 import { readScheduleQueue, saveScheduleQueue } from '../../engine/schedules/queue.ts';
 import { listRetries, removeUnservedStarts } from '../../engine/schedules/retries.ts';
-import { settleUsedApproval } from '../../engine/planning/approval.ts';
+import { settleUsedApproval } from '../../engine/approval/approval.ts';
 
 /**
  * Lists the waiting starts, and those that have been missed already. The service drops the waiting ones when it ends the run. Between

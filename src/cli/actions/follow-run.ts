@@ -7,19 +7,19 @@ import { rebootUnitName } from '../../clients/linux/unit-names.ts';
 import type { ProgressByStep } from '../../model/run/progress.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { Ports } from '../../ports/ports.ts';
-import { readCancelRequest } from '../../engine/lifecycle/control-requests.ts';
+import { readCancelRequest } from '../../engine/requests/control-requests.ts';
 import { countEntriesBeforeUndrain } from '../../engine/journal/drained-node.ts';
-import { readStepProgress } from '../../engine/journal/progress.ts';
+import { readStepProgress } from '../../engine/stored-runs/progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
-import { isTransientError } from '../../engine/steps/transient-errors.ts';
-import { findUnfinishedRun, listRuns, readResumeMarker } from '../../engine/journal/stored-runs.ts';
+import { isTransientError } from '../../engine/errors/transient-errors.ts';
+import { findUnfinishedRun, listRuns, readResumeMarker } from '../../engine/stored-runs/stored-runs.ts';
 import { findCompletedHandover, type RunState } from '../../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../engine/journal/run-state-reducer.ts';
 import type { FollowRunResult } from '../interfaces.ts';
 import { Exit } from '../exit-codes.ts';
 import { isLocalNodeRebooting } from '../run-outcome.ts';
 import { CommandRefusedError } from '../errors.ts';
-import { canBePassed } from '../../engine/schedules/reservations.ts';
+import { canBePassed } from '../../engine/paused-runs/reservations.ts';
 
 const pollIntervalMs = 1000;
 /**

@@ -14,9 +14,9 @@ import {
   parseHoldPeriods,
   type HoldRequest,
 } from '../../model/cluster/hold.ts';
-import { readClusterHold } from '../../engine/safety/cluster-hold.ts';
-import { readLatestAndUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { readClusterHold } from '../../engine/holds/cluster-hold.ts';
+import { readLatestAndUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
 import type { CliActions } from '../interfaces.ts';
 import { CommandRefusedError, createUnknownNodeError } from '../errors.ts';

@@ -1,8 +1,8 @@
 /** Implements the CLI actions that read and refresh the inventory. */
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
-import { listUnfinishedRuns } from '../../engine/journal/stored-runs.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { listUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
 import { saveRefreshedInventory } from '../../inventory/save.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -16,8 +16,8 @@ import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../.
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
 import { acceptMachine } from '../../model/records/machine-record.ts';
-import { markAsPassed } from '../../engine/lifecycle/other-runs.ts';
-import { canBePassed } from '../../engine/schedules/reservations.ts';
+import { markAsPassed } from '../../engine/start-and-resume/other-runs.ts';
+import { canBePassed } from '../../engine/paused-runs/reservations.ts';
 import { hasWave } from '../../engine/journal/turn-waves.ts';
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */

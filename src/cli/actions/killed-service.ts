@@ -1,7 +1,7 @@
 /** Records that the service was killed, and notifies the receivers unless the run simply resumes. */
-import { describeServiceKill, recordServiceKill } from '../../engine/lifecycle/killed-service.ts';
-import { deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
-import type { RunEventListener } from '../../engine/run-context.ts';
+import { describeServiceKill, recordServiceKill } from '../../engine/start-and-resume/killed-service.ts';
+import { deleteUnusedRunRequest } from '../../engine/service-options/run-request.ts';
+import type { RunEventListener } from '../../engine/context/run-context.ts';
 import { nextStartMarkerPath, readScheduleQueue } from '../../engine/schedules/queue.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import type { Ports } from '../../ports/ports.ts';

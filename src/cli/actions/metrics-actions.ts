@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { ClusterMetrics } from '../../model/metrics.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { formatPrometheusMetrics } from '../../metrics/prometheus-format.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { CliActions } from '../interfaces.ts';
 import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.ts';
 import { CommandRefusedError } from '../errors.ts';

@@ -1,9 +1,9 @@
 /** Holds back the messages of scheduled work that would only repeat what the receivers know, and reports changes of open problems. */
-import { hasTurnFailed } from '../../engine/journal/outcome.ts';
+import { hasTurnFailed } from '../../engine/outcome/outcome.ts';
 import type { RunState, StepState } from '../../engine/journal/run-state.ts';
-import { hasUpdateCommandChangedNothing } from '../../engine/machines/remaining-work.ts';
-import { isStepOfKind } from '../../engine/machines/turn-progress.ts';
-import { isAnnouncedWithoutWork } from '../../engine/planning/advance-notice.ts';
+import { hasUpdateCommandChangedNothing } from '../../engine/turns/remaining-work.ts';
+import { isStepOfKind } from '../../engine/turns/turn-progress.ts';
+import { isAnnouncedWithoutWork } from '../../engine/schedules/advance-notice.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';

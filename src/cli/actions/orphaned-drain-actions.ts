@@ -2,8 +2,8 @@
  * Implements the CLI actions for a drain whose journal is lost. Releasing it removes only the cluster lock. Ending HA maintenance or
  * starting a guest needs a run, with its journal and its gates, and a guest that is stopped may have been stopped on purpose.
  */
-import { readOrphanedDrain, releaseOrphanedDrainLock } from '../../engine/lifecycle/orphaned-drain.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import { readOrphanedDrain, releaseOrphanedDrainLock } from '../../engine/locks/orphaned-drain.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { findOrphanedDrainObstacle, listOrphanedDrainRemains } from '../../stages/pve/checks/cluster/orphaned-drain.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors.ts';

@@ -1,7 +1,7 @@
 /** Stores the outbox in the state folder, where the service, the refresh and the hourly notice share it. */
 import { z } from 'zod';
-import { readJsonFile } from '../../engine/json-file.ts';
-import { withStoreLock } from '../../engine/store-lock.ts';
+import { readJsonFile } from '../../engine/state-files/json-file.ts';
+import { withStoreLock } from '../../engine/locks/store-lock.ts';
 import { notificationKinds, notificationSeverities } from '../../model/notifications/message.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { machineOutcomes, runOutcomes } from '../../model/run/outcome.ts';

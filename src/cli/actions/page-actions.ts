@@ -13,7 +13,7 @@ import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { summarizeRehearsalOutcome } from '../../report/rehearsal/rehearsal.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { getNextWindowOpeningMs } from '../../engine/safety/time-left.ts';
+import { getNextWindowOpeningMs } from '../../engine/maintenance-windows/time-left.ts';
 import type { CliActions, WebUiProcessDependencies, PlanResult } from '../interfaces.ts';
 import { approveSavedPlan } from '../commands/approve.ts';
 import { performWebUiActionIfAuthorized } from './page-authorization.ts';

@@ -1,9 +1,9 @@
 /** Checks, before the weekly reminder, whether what has stopped a schedule still does. The stored text of such an alert is never repeated. */
 import { findSchedule } from '../../config/schedules.ts';
-import { readRun } from '../../engine/journal/stored-runs.ts';
-import { readApproval } from '../../engine/planning/approval.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { describePausedRun } from '../../engine/schedules/holding-run.ts';
+import { readRun } from '../../engine/stored-runs/stored-runs.ts';
+import { readApproval } from '../../engine/approval/approval.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { describePausedRun } from '../../engine/paused-runs/holding-run.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { defaultScheduleName, formatScheduleOption } from '../../model/run/run-schedule.ts';
@@ -14,8 +14,8 @@ import { formatDateTime, formatWeekdayDateTime } from '../../report/terminal/tim
 import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from './plan-cluster.ts';
 import { readNextAttempt, type NextAttempt } from '../../engine/schedules/next-attempt.ts';
-import { readLastStartAttempt } from '../../engine/lifecycle/last-start.ts';
-import { applyRunSpec } from '../../engine/lifecycle/set-up-run.ts';
+import { readLastStartAttempt } from '../../engine/stored-runs/last-start.ts';
+import { applyRunSpec } from '../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../model/run/run-spec.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Runs the checks for a support bundle, and records every command with its answer. */
 import { runQuery } from '../../clients/core/query.ts';
 import { pveVersionQuery } from '../../clients/linux/host.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { createRecordingShell, type RecordedCommand } from '../../ports/recording-shell.ts';
 import type { CheckRecording } from '../../report/bundle/check/check-bundle.ts';
 import { checkNodes, checkReboots, toReadOnlyRuntime } from './plan-cluster.ts';

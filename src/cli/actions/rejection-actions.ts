@@ -1,6 +1,6 @@
 /** Implements the CLI actions that list, add and lift rejections. */
 import { addRejections, liftRejections, readRejections, RejectionListError } from '../../clients/proxmox/cluster/rejections.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { surveyPackageVersions } from '../../inventory/package-versions.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';

@@ -5,7 +5,7 @@ import { formatRunReport } from '../../report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getJournalPath, parseJournal } from '../../engine/journal/journal.ts';
-import { readEarlierRuns, writeFileToRunDirectory } from '../../engine/journal/stored-runs.ts';
+import { readEarlierRuns, writeFileToRunDirectory } from '../../engine/stored-runs/stored-runs.ts';
 import { renderJson } from '../json/json-type.ts';
 import { reportOutput } from '../json/report.ts';
 

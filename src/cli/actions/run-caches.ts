@@ -1,7 +1,7 @@
 /** Keeps `status` and `history` from reading years of journals again and again. */
 import { createHash } from 'node:crypto';
-import { maxRecentRunsToInspect, readRunIndex } from '../../engine/journal/run-index.ts';
-import { updateRunIndex } from '../../engine/journal/stored-runs.ts';
+import { maxRecentRunsToInspect, readRunIndex } from '../../engine/stored-runs/run-index.ts';
+import { updateRunIndex } from '../../engine/stored-runs/stored-runs.ts';
 import { updateMachineRecords } from '../../engine/records/record-store.ts';
 import { getLocalOffsetMs } from '../../model/time/time-zone.ts';
 import type { Ports } from '../../ports/ports.ts';

@@ -1,19 +1,19 @@
 /** Executes a run in this process, and passes its events and outcome to the listeners. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
-import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/lifecycle/run-request.ts';
-import type { RunOptions } from '../../engine/lifecycle/execute-run.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { localLockHolderDescription, startOrResumeRun } from '../../engine/lifecycle/start-or-resume.ts';
+import { deleteRunRequest, deleteUnusedRunRequest } from '../../engine/service-options/run-request.ts';
+import type { RunOptions } from '../../engine/run-execution/execute-run.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { localLockHolderDescription, startOrResumeRun } from '../../engine/start-and-resume/start-or-resume.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
-import { findUnfinishedRun } from '../../engine/journal/stored-runs.ts';
+import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { explainUnwritableDisk, RunStoppedByDiskError } from '../error-messages.ts';
 import type { RunCommandOutcome, StartRunOptions } from '../interfaces.ts';
 import { remindOfPausedRun } from './drain-reminder.ts';
 import { writeReportFiles } from './report-files.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
-import { getRunOutcome } from '../../engine/journal/outcome.ts';
+import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 
 export async function executeRunInProcess(
   runtime: Runtime,

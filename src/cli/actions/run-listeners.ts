@@ -5,8 +5,8 @@ import type { Alarm, NotificationMessage } from '../../model/notifications/messa
 import { getClusterName, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
-import { describePausedRun, listScheduleNames } from '../../engine/schedules/holding-run.ts';
-import { holdsUpSchedule } from '../../engine/schedules/reservations.ts';
+import { describePausedRun, listScheduleNames } from '../../engine/paused-runs/holding-run.ts';
+import { holdsUpSchedule } from '../../engine/paused-runs/reservations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp } from '../../model/run/schedule-status.ts';
 import {
@@ -24,13 +24,13 @@ import type { Notifier } from '../../notifications/notifier.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
 import { buildOrphanedDrainReleaseNotification, buildOrphanedDrainReminderNotification } from '../../notifications/drain-messages.ts';
-import { getRunOutcome, markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
 import type { AlarmLog } from './alarm-log.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { createNewsFilter, listBlockerKeys } from './news-filter.ts';
 import { recheckAlert } from './recheck-reminders.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
 import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './schedule-dates.ts';

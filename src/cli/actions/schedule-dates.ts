@@ -1,5 +1,5 @@
 /** Tells the receivers when the timer returns to work that it could not do. None of these functions rejects. */
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { readNextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
 import { readUnfinishedRunFacts } from '../../engine/schedules/unfinished-runs.ts';
@@ -9,7 +9,7 @@ import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import { addNotificationFact, toNotificationFacts } from '../../notifications/message-facts.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { findEarliestRetryMs } from '../../engine/journal/work-due.ts';
+import { findEarliestRetryMs } from '../../engine/outcome/work-due.ts';
 import { findFailedDrain } from '../../engine/records/failed-drain.ts';
 import { getDrainRetryMs } from '../../stages/pve/guest-decisions/drain-retry.ts';
 

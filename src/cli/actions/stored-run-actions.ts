@@ -8,12 +8,12 @@ import {
   readLatestAndUnfinishedRuns,
   matchRunId,
   type StoredRunResult,
-} from '../../engine/journal/stored-runs.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+} from '../../engine/stored-runs/stored-runs.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { CliActions, StoredRun } from '../interfaces.ts';
 import { createUnknownRunError, createAmbiguousRunError } from '../errors.ts';
 import { catchUpWithJournals, openRunCache } from './run-caches.ts';
-import { maxRecentRunsToInspect } from '../../engine/journal/run-index.ts';
+import { maxRecentRunsToInspect } from '../../engine/stored-runs/run-index.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 
 function toStoredRun(read: StoredRunResult): StoredRun {

@@ -10,7 +10,7 @@ import { CommandRefusedError } from '../errors.ts';
 import { addReasonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
-import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
+import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { approvalOutput } from '../json/planning.ts';
 import { defaultScheduleName, formatScheduleOption, getScheduleName } from '../../model/run/run-schedule.ts';
 import { findSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';

@@ -9,7 +9,7 @@ import type { CliSession } from '../session.ts';
 import { readServiceActivity, reportServiceActivity } from '../service-activity.ts';
 import { formatFullRunLog } from '../../logging/run-log.ts';
 import { getStoredEventType } from '../../model/stored-names.ts';
-import { markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { journalCheckOutput, journalOutput, nodeHistoryOutput, runComparisonOutput, runListOutput } from '../json/history.ts';
 
 interface HistoryOptions {

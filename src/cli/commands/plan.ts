@@ -10,9 +10,9 @@ import { commandOutputLayout, fromStored } from '../../model/stored-names.ts';
 import { sortFindingsBySeverity } from '../../report/plan/findings.ts';
 import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
 import { wrapText } from '../../report/terminal/text-layout.ts';
-import type { RunRequest } from '../../engine/lifecycle/run-request.ts';
-import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
-import { listClosedWindowFindings } from '../../engine/safety/time-left.ts';
+import type { RunRequest } from '../../engine/service-options/run-request.ts';
+import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
+import { listClosedWindowFindings } from '../../engine/maintenance-windows/time-left.ts';
 import { Exit } from '../exit-codes.ts';
 import { readFileNamedOnCommandLine } from '../file-arguments.ts';
 import {

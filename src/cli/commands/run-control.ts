@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts';
+import type { ControlRequest } from '../../engine/requests/control-requests.ts';
 import { Exit } from '../exit-codes.ts';
 import { showRunProgressUntilEnd } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';

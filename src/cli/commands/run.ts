@@ -29,8 +29,8 @@ import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../acceptances.ts';
-import { decodeServiceTarget } from '../../engine/lifecycle/run-request.ts';
-import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
+import { decodeServiceTarget } from '../../engine/service-options/run-request.ts';
+import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { fallbackPolicyLine } from '../../model/guests/evacuation-method.ts';
 

@@ -18,13 +18,13 @@ import { readServiceActivity, reportServiceActivity } from '../service-activity.
 import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { reportOrphanedDrain } from '../orphaned-drain.ts';
-import { getRunOutcome, markIfInterrupted, hasRunFailures, hasTurnFailed } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, markIfInterrupted, hasRunFailures, hasTurnFailed } from '../../engine/outcome/outcome.ts';
 import { noRunOutput, runStatusOutput } from '../json/status.ts';
 import { isServiceStarting } from '../service-start.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
-import { withCurrentResumeDate } from '../../engine/safety/time-left.ts';
+import { withCurrentResumeDate } from '../../engine/maintenance-windows/time-left.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
 import { isPlannedHold } from '../../model/cluster/hold.ts';

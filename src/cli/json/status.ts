@@ -1,7 +1,7 @@
 /** Describes the JSON of a run's status, which `status` and every command that watches a run print. */
 import type { MachinePatchOutcome } from '../../engine/journal/run-state.ts';
-import type { RunExecutionResult } from '../../engine/lifecycle/execute-run.ts';
-import type { LastRunStartAttempt } from '../../engine/lifecycle/last-start.ts';
+import type { RunExecutionResult } from '../../engine/run-execution/execute-run.ts';
+import type { LastRunStartAttempt } from '../../engine/stored-runs/last-start.ts';
 import type { HoldStatus } from '../../model/cluster/hold.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { UnfinishedMachine } from '../../model/run/event.ts';

@@ -8,18 +8,18 @@ import {
   type OsRelease,
 } from '../../clients/linux/os-facts.ts';
 import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { readWorkloads, workloadQueries } from '../../engine/safety/read-workloads.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
 import { listKnownWorkloads } from '../../model/health/workload.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { fuseMountsQuery } from '../../stages/os-patching/clients/container-mounts.ts';
-import { findSystemRecipe, isHomeAssistantOs, suggestCommandSettings } from '../../stages/os-patching/command-only.ts';
-import { findFreezeHazard } from '../../stages/os-patching/freeze-hazard.ts';
-import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine.ts';
-import { findSnapshotObstacle } from '../../stages/os-patching/rollback/snapshot-support.ts';
+import { findSystemRecipe, isHomeAssistantOs, suggestCommandSettings } from '../../stages/os-patching/machine/command-only.ts';
+import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-hazard.ts';
+import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
+import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
 import { findApplicationRecipe, findDataServer, type DataServer, type RecipeSuggestion } from './applications.ts';
 
 export interface GuestProfile {

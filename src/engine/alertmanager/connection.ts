@@ -5,7 +5,7 @@ import { getAlertmanagerConfig } from '../../config/sections/alertmanager.ts';
 import { listBlockingAlerts } from '../../gates/alertmanager/alerts.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { AlertmanagerFacts, DesiredSilence } from '../../model/run/silence.ts';
-import type { Runtime } from '../runtime.ts';
+import type { Runtime } from '../context/runtime.ts';
 
 type AlertmanagerRuntime = Pick<Runtime, 'config' | 'ports' | 'logins'>;
 

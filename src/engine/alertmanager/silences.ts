@@ -11,11 +11,11 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../../model/run/disruption.ts';
 import { getTemporaryChangeId, type SilenceChange } from '../../model/run/temporary-change.ts';
-import type { RunContext } from '../run-context.ts';
-import { retractRunWarning } from '../steps/unresponsive-hosts.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { retractRunWarning } from '../waiting/unresponsive-hosts.ts';
 import { connectToAlertmanager } from './connection.ts';
-import { waitUntil, type PollResult } from '../steps/wait.ts';
-import { repeatInBackground } from '../steps/background.ts';
+import { waitUntil, type PollResult } from '../waiting/wait.ts';
+import { repeatInBackground } from '../waiting/background.ts';
 
 interface SilenceState {
   /** Makes silence updates run one at a time. Otherwise concurrently patched machines and the background renewal would race. */
@@ -28,7 +28,7 @@ interface SilenceState {
   leaseMs: number | undefined;
 }
 
-declare module '../per-run-state.ts' {
+declare module '../context/per-run-state.ts' {
   interface PerRunState {
     silences?: SilenceState;
   }

@@ -8,9 +8,9 @@ import { buildNodeStepId } from '../../model/plan/step.ts';
 import { readInventory } from '../inventory/inventory-file.ts';
 import type { MachinePatchOutcome } from '../journal/run-state.ts';
 import { findStage } from '../machines/turn-outcome.ts';
-import { listTurnSteps } from '../machines/turn-progress.ts';
-import { runOrReturnSkipReason } from '../steps/failures.ts';
-import { getHostShell, type RunContext } from '../run-context.ts';
+import { listTurnSteps } from '../turns/turn-progress.ts';
+import { runOrReturnSkipReason } from '../errors/failures.ts';
+import { getHostShell, type RunContext } from '../context/run-context.ts';
 import { readCodeInUse } from './code-in-use.ts';
 import { readCachedCves } from './pending-cves.ts';
 

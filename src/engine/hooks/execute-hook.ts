@@ -25,10 +25,10 @@ import { PauseError } from '../../model/run/pause.ts';
 import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';
 import { formatList } from '../../model/text/format.ts';
 import { secretPlaceholder, type Redact } from '../../model/text/redact.ts';
-import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
-import { getLocalShell, type RunContext } from '../run-context.ts';
-import { isTransientError } from '../steps/transient-errors.ts';
-import { defaultMaxPollMs, waitUntil, type PendingPoll, type PollResult } from '../steps/wait.ts';
+import { ProcessStoppedError } from '../requests/control-requests.ts';
+import { getLocalShell, type RunContext } from '../context/run-context.ts';
+import { isTransientError } from '../errors/transient-errors.ts';
+import { defaultMaxPollMs, waitUntil, type PendingPoll, type PollResult } from '../waiting/wait.ts';
 
 const pollMs = 500;
 const localCommandTimeoutMs = 2 * 60_000;

@@ -4,7 +4,7 @@ import { hasAfterHookFailed } from '../../gates/run-control/hooks.ts';
 import { formatHookTitle, type HookCall } from '../../model/run/hook.ts';
 import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import type { RunContext } from '../run-context.ts';
+import type { RunContext } from '../context/run-context.ts';
 import { findLastHookExecution } from './execute-hook.ts';
 
 /** Returns the hook's current settings, if they have an "after" command. */

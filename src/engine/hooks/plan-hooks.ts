@@ -9,7 +9,7 @@ import type { Step } from '../../model/plan/step.ts';
 import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/run/hook.ts';
 import { maskPlannedHook } from '../../model/run/hook-secrets.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
-import type { PlannedMachine, Runtime } from '../runtime.ts';
+import type { PlannedMachine, Runtime } from '../context/runtime.ts';
 
 type HookSettings = Pick<Runtime, 'config'>;
 

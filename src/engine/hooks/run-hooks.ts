@@ -30,12 +30,12 @@ import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
 import { formatDuration } from '../../model/text/format.ts';
-import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
-import { getLocalShell, type RunContext } from '../run-context.ts';
-import { minutesToMs } from '../steps/step-limits.ts';
+import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../requests/control-requests.ts';
+import { getLocalShell, type RunContext } from '../context/run-context.ts';
+import { minutesToMs } from '../waiting/step-limits.ts';
 import { executeHookCommand, findLastHookExecution, hasMaskedFailure, retryLocalCommand } from './execute-hook.ts';
 import { createLostHookPause, findAfterHookSettings, giveUpAfterHook, isAfterCallLost } from './lost-hooks.ts';
-import { waitUntil, type PollResult } from '../steps/wait.ts';
+import { waitUntil, type PollResult } from '../waiting/wait.ts';
 
 const minRetryDelayMs = 15_000;
 const maxRetryDelayMs = 120_000;

@@ -3,9 +3,9 @@ import { callsWholeRunHooks } from '../../gates/run-control/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
 import { formatHookRecordTitle, formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
-import type { RunContext } from '../run-context.ts';
+import type { RunContext } from '../context/run-context.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from './run-hooks.ts';
-import { ignoringControlRequests } from '../lifecycle/control-requests.ts';
+import { ignoringControlRequests } from '../requests/control-requests.ts';
 
 /**
  * Runs the "before" commands of the hooks that are configured with `for: run`.

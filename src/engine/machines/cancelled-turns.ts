@@ -6,11 +6,11 @@ import type { MachinePlan } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
-import { CancelRequestedError, ignoringControlRequests } from '../lifecycle/control-requests.ts';
-import type { RunContext } from '../run-context.ts';
-import { findStepHandler } from '../steps/step-limits.ts';
+import { CancelRequestedError, ignoringControlRequests } from '../requests/control-requests.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { findStepHandler } from '../waiting/step-limits.ts';
 import { listOmittedRestartNotes, listPendingRestartNotes } from './late-restart.ts';
-import { hasUpdateCommandFailed } from './remaining-work.ts';
+import { hasUpdateCommandFailed } from '../turns/remaining-work.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
 import {
   endSuccessfulTurn,
@@ -20,8 +20,8 @@ import {
   hasMachineUndoStarted,
   isMachineFinishedOrSkipped,
 } from './turn-outcome.ts';
-import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from './turn-progress.ts';
-import { isGuestRestartDeferredToNodeReboot } from './turn-steps.ts';
+import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../turns/turn-progress.ts';
+import { isGuestRestartDeferredToNodeReboot } from '../turns/turn-steps.ts';
 import type { Cause } from '../../model/run/cause.ts';
 
 /**

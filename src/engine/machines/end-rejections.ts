@@ -7,11 +7,11 @@ import type { MachinePlan } from '../../model/plan/plan.ts';
 import { knownValue } from '../../model/query-result.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readMachineRecords, readRecordBeforeRun, updateMachineRecords } from '../records/record-store.ts';
-import type { RunContext } from '../run-context.ts';
-import { isTransientError } from '../steps/transient-errors.ts';
-import { listTurnUpdates } from './turn-updates.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { isTransientError } from '../errors/transient-errors.ts';
+import { listTurnUpdates } from '../turns/turn-updates.ts';
 import { retireRecord } from '../records/match-cluster.ts';
-import { findDoubt } from './remaining-work.ts';
+import { findDoubt } from '../turns/remaining-work.ts';
 
 export async function endRejectionsOfVerifiedGuest(turn: MachinePlan, context: RunContext): Promise<void> {
   const { rejections = knownValue([]) } = context.getClusterState();

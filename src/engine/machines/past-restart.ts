@@ -3,11 +3,11 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getStepRecoveryData } from '../journal/run-state.ts';
-import type { RunContext } from '../run-context.ts';
-import { getStepHandler } from '../steps/step-limits.ts';
-import { isTransientError } from '../steps/transient-errors.ts';
-import { getStepStatus, isRestartStep } from './turn-progress.ts';
-import { isGuestRestartDeferredToNodeReboot } from './turn-steps.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { getStepHandler } from '../waiting/step-limits.ts';
+import { isTransientError } from '../errors/transient-errors.ts';
+import { getStepStatus, isRestartStep } from '../turns/turn-progress.ts';
+import { isGuestRestartDeferredToNodeReboot } from '../turns/turn-steps.ts';
 
 /**
  * Returns what a restart step remembers if it has nothing left to do, and otherwise `undefined`. The step must be executed with that

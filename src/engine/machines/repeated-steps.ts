@@ -4,9 +4,9 @@
  */
 import { findStepDefinition, hasStepRole, type MachineStep } from '../../model/plan/step.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
-import type { RunContext } from '../run-context.ts';
-import { hasMachineChanged, isUpgradeStep } from './turn-progress.ts';
-import { getMachinePatchSteps } from './turn-steps.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { hasMachineChanged, isUpgradeStep } from '../turns/turn-progress.ts';
+import { getMachinePatchSteps } from '../turns/turn-steps.ts';
 import { isAtOrAfter, measureAge } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
 

@@ -4,7 +4,7 @@
  */
 import { createSemaphore } from '../../ports/semaphore.ts';
 
-declare module '../per-run-state.ts' {
+declare module '../context/per-run-state.ts' {
   interface PerRunState {
     restartQueue?: RestartQueue;
   }

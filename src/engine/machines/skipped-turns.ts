@@ -3,14 +3,14 @@ import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
-import type { RunContext } from '../run-context.ts';
-import { endTurnDisruptions } from '../safety/disruptions.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { endTurnDisruptions } from '../disruptions/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
-import { toMachineFailure } from '../steps/failures.ts';
+import { toMachineFailure } from '../errors/failures.ts';
 import { handleMachineFailure, hasMachineUndoStarted, isMachineFinishedOrSkipped, revertChangesOfMachine } from './turn-outcome.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
-import { isGuestGoneAfterPause } from './deleted-guests.ts';
+import { isGuestGoneAfterPause } from '../context/deleted-guests.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
 
 /** The guest has not been changed, and the run goes on without it. */

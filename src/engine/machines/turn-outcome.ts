@@ -5,24 +5,31 @@ import { isMachineStep, getStepStageName, type MachineStep } from '../../model/p
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
 import { getPauseCodeProperties, toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { PlannedStepGroup } from '../journal/run-state.ts';
-import { ignoringPause } from '../lifecycle/control-requests.ts';
-import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
-import type { RunContext } from '../run-context.ts';
-import type { FailureConclusion, MachinePatchStage, MachineUndoPlan } from '../runtime.ts';
-import { endTurnDisruptions } from '../safety/disruptions.ts';
+import { ignoringPause } from '../requests/control-requests.ts';
+import { revertTemporaryChanges } from '../steps/revert-changes.ts';
+import type { RunContext } from '../context/run-context.ts';
+import type { FailureConclusion, MachinePatchStage, MachineUndoPlan } from '../context/runtime.ts';
+import { endTurnDisruptions } from '../disruptions/disruptions.ts';
 import { executeStep } from '../steps/execute-step.ts';
-import { toMachineFailure, runOrReturnSkipReason } from '../steps/failures.ts';
+import { toMachineFailure, runOrReturnSkipReason } from '../errors/failures.ts';
 import {
   findDoubt,
   hasUpdateCommandFailed,
   hasUpdateCommandRunPartly,
   listRejectedInstallNotes,
   listRemainingWorkNotes,
-} from './remaining-work.ts';
-import { getStepStatus, isRestartStep, isRolledBackToSnapshot, isStepOfKind, isUpgradeStep, listTurnSteps } from './turn-progress.ts';
-import { getMachinePatchSteps } from './turn-steps.ts';
+} from '../turns/remaining-work.ts';
+import {
+  getStepStatus,
+  isRestartStep,
+  isRolledBackToSnapshot,
+  isStepOfKind,
+  isUpgradeStep,
+  listTurnSteps,
+} from '../turns/turn-progress.ts';
+import { getMachinePatchSteps } from '../turns/turn-steps.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
-import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../journal/machine-changes.ts';
+import { getInstalledPackages, getRestartStatus, withAddedPackages } from '../turns/machine-changes.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';

@@ -8,9 +8,9 @@ import type { Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
-import { getGuestCommandTarget } from '../machines/guest-host.ts';
-import type { Runtime } from '../runtime.ts';
-import { readWorkloads, workloadQueries } from '../safety/read-workloads.ts';
+import { getGuestCommandTarget } from '../context/guest-host.ts';
+import type { Runtime } from '../context/runtime.ts';
+import { readWorkloads, workloadQueries } from '../health/read-workloads.ts';
 
 const maxNamed = 50;
 

@@ -18,18 +18,18 @@ import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-f
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { maskRepositoryPaths } from '../../model/cluster/repository-paths.ts';
-import { deleteApproval, readApprovedPlan, saveUsedApproval } from './approval.ts';
-import { readClusterHoldForScheduledRun } from '../safety/cluster-hold.ts';
-import type { RunContext } from '../run-context.ts';
-import { buildFullPlan } from '../lifecycle/build-plan.ts';
-import { writeFileToRunDirectory } from '../journal/stored-runs.ts';
-import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from './saved-plans.ts';
-import type { Runtime } from '../runtime.ts';
+import { deleteApproval, readApprovedPlan, saveUsedApproval } from '../approval/approval.ts';
+import { readClusterHoldForScheduledRun } from '../holds/cluster-hold.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { buildFullPlan } from './build-plan.ts';
+import { writeFileToRunDirectory } from '../stored-runs/stored-runs.ts';
+import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from '../approval/saved-plans.ts';
+import type { Runtime } from '../context/runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
-import { listShortWindowFindings } from '../schedules/short-windows.ts';
+import { listShortWindowFindings } from '../maintenance-windows/short-windows.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 

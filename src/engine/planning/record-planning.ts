@@ -1,6 +1,6 @@
 /** Keeps what the stages after the nodes read and decide, because a plan holds only part of it. */
 import type { InspectedSystem, PlanningRecord, StageSelection } from '../../model/plan/planning-record.ts';
-import type { MachinePatchStage, Runtime } from '../runtime.ts';
+import type { MachinePatchStage, Runtime } from '../context/runtime.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 
 /** @param plan - Makes a plan with the runtime that it is given. */

@@ -5,13 +5,13 @@ import { type MachineRecord, findDamagingTurn } from '../../model/records/machin
 import { matchRecordsToGuests } from './match-cluster.ts';
 import { addCopiesOfRun, forgetForeignCopies, listCopiesBeforeTurn, releaseCopies } from './run-copies.ts';
 import { updateDoubt, updateFaults } from './run-faults.ts';
-import { judgeTurn } from './turn-result.ts';
+import { judgeTurn } from '../outcome/turn-result.ts';
 import { updateHarmfulUpdate } from './harmful-update.ts';
 import { updateUnrelatedDamage } from './unrelated-damage.ts';
 import { getStepRecoveryData, isRunOver, type RunState } from '../journal/run-state.ts';
-import { listTurnSteps } from '../machines/turn-progress.ts';
+import { listTurnSteps } from '../turns/turn-progress.ts';
 import { addUnverifiedTurn } from '../../model/records/turn-facts.ts';
-import { isUnhealthyAtEnd } from '../journal/outcome.ts';
+import { isUnhealthyAtEnd } from '../outcome/outcome.ts';
 import { updatePatchDates } from './patch-dates.ts';
 import { updateFailedDrain } from './failed-drain.ts';
 import { listGuestsLeftStopped, updateIgnoredShutdown } from './ignored-shutdown.ts';

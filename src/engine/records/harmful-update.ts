@@ -2,10 +2,10 @@
 import { getVersionKey } from '../../gates/run-control/failure-limit.ts';
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../machines/turn-updates.ts';
-import { judgeTurn } from './turn-result.ts';
-import { wasRolledBack } from '../journal/machine-changes.ts';
-import { findDoubt } from '../machines/remaining-work.ts';
+import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../turns/turn-updates.ts';
+import { judgeTurn } from '../outcome/turn-result.ts';
+import { wasRolledBack } from '../turns/machine-changes.ts';
+import { findDoubt } from '../turns/remaining-work.ts';
 
 /** @param record - It has the run's turn, but still the problems from before the run. */
 export function updateHarmfulUpdate(record: MachineRecord, state: RunState): MachineRecord {

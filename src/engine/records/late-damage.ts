@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { addUnverifiedTurn, unverifiedTurnSchema, type UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
-import { readJsonFile } from '../json-file.ts';
+import { readJsonFile } from '../state-files/json-file.ts';
 
 const getPath = (run: string): string => `runs/${run}/late-damage.json`;
 

@@ -1,9 +1,9 @@
 /** Records when a machine that is no node was last patched, and since when its `update` command is due. */
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { ranOnlyUpdateCommand } from '../../model/run/event.ts';
-import { hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../journal/outcome.ts';
+import { hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../outcome/outcome.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../machines/remaining-work.ts';
+import { listRemainingWorkNotes, wasOnlyWorkLeftUndone } from '../turns/remaining-work.ts';
 
 export function updatePatchDates(record: MachineRecord, state: RunState): MachineRecord {
   const turn = state.nodesDone.find(({ node }) => node === record.title);

@@ -7,16 +7,16 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { findMachineRecord, machineRecordSchema, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
-import { listRunFolders } from '../journal/counter.ts';
+import { listRunFolders } from '../stored-runs/counter.ts';
 import { isRunOver } from '../journal/run-state.ts';
-import { readRun } from '../journal/stored-runs.ts';
-import { readJsonFile } from '../json-file.ts';
-import type { RunContext } from '../run-context.ts';
-import { withStoreLock } from '../store-lock.ts';
+import { readRun } from '../stored-runs/stored-runs.ts';
+import { readJsonFile } from '../state-files/json-file.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { withStoreLock } from '../locks/store-lock.ts';
 import { addMachines, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
 import { matchRecordsToCluster } from './match-cluster.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
-import { readMetricsHistory } from '../journal/metrics-history.ts';
+import { readMetricsHistory } from '../stored-runs/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
 import { oldRecordSchema } from '../../compat/migrate-record.ts';
 import { namedGuestSchema } from '../../model/records/named-guests.ts';
@@ -55,7 +55,7 @@ export async function readOpenProblems(store: StateStore): Promise<readonly Mach
   return listOpenProblems((await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true)).machines);
 }
 
-declare module '../per-run-state.ts' {
+declare module '../context/per-run-state.ts' {
   interface PerRunState {
     machineRecords?: Promise<readonly MachineRecord[]>;
   }

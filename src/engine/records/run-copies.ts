@@ -5,9 +5,9 @@ import { isSameCopy, type CopyCheck, type GuestCopy } from '../../model/records/
 import { listHeldCopies } from '../../model/records/held-copies.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
-import { findDoubt, listRemainingWorkNotes } from '../machines/remaining-work.ts';
-import { isRestartStep, isStepOfKind, isUpgradeStep } from '../machines/turn-progress.ts';
-import { judgeTurn } from './turn-result.ts';
+import { findDoubt, listRemainingWorkNotes } from '../turns/remaining-work.ts';
+import { isRestartStep, isStepOfKind, isUpgradeStep } from '../turns/turn-progress.ts';
+import { judgeTurn } from '../outcome/turn-result.ts';
 import { listBackupOmissions } from '../../model/plan/protection.ts';
 
 export function addCopiesOfRun(record: MachineRecord, state: RunState): MachineRecord {

@@ -1,12 +1,12 @@
 /** Finds the machines that a person has patched since a schedule left work undone. */
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { getTurnOutcome } from '../journal/outcome.ts';
-import type { RunHeader } from '../journal/run-header.ts';
+import { getTurnOutcome } from '../outcome/outcome.ts';
+import type { RunHeader } from '../stored-runs/run-header.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
-import { listSkippedMachines } from '../journal/skipped-machines.ts';
-import { readRun } from '../journal/stored-runs.ts';
-import { findScheduleOfRun } from './holding-run.ts';
+import { listSkippedMachines } from '../outcome/skipped-machines.ts';
+import { readRun } from '../stored-runs/stored-runs.ts';
+import { findScheduleOfRun } from '../paused-runs/holding-run.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 /** @param onlyReboots - True if the schedule installs nothing, so that a reboot is all that it takes to catch up. */

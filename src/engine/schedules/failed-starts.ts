@@ -5,7 +5,7 @@ import type { MissedStart } from '../../model/run/schedule-status.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listStartsMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { readLastStartAttempt, type LastRunStartAttempt, saveMissedStart } from '../lifecycle/last-start.ts';
+import { readLastStartAttempt, type LastRunStartAttempt, saveMissedStart } from '../stored-runs/last-start.ts';
 import { addDueStarts, getFreshSinceMs } from './due-starts.ts';
 import { describeMissedStart } from './missed-starts.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
@@ -13,10 +13,10 @@ import { tryQuery } from '../../clients/core/query.ts';
 import { timerDelayQuery } from '../../clients/linux/timer-schedule.ts';
 import { isHeldAt } from '../../model/cluster/hold.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { readClusterHoldFile } from '../safety/cluster-hold.ts';
+import { readClusterHoldFile } from '../holds/cluster-hold.ts';
 import { readScheduleQueue, saveScheduleQueue, saveWakeTime } from './queue.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from './timer-state.ts';
-import { readResumeMarker } from '../journal/stored-runs.ts';
+import { readResumeMarker } from '../stored-runs/stored-runs.ts';
 import { isWakeTimeOutdated } from './wake-check.ts';
 
 /** `share/report-failure` adds a line for each failure: its time in seconds since 1970, and what the service has logged. */

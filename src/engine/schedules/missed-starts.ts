@@ -5,7 +5,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { formatScheduleOption } from '../../model/run/run-schedule.ts';
 import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/run/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
-import { getConfiguredWindowStatus } from '../safety/time-left.ts';
+import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 
 const maxWaitHours = 4;

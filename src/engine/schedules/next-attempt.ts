@@ -2,8 +2,8 @@
 import { findSchedule } from '../../config/schedules.ts';
 import { findFirstUnheldMs, isHeldAt } from '../../model/cluster/hold.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';
-import { readClusterHoldFile } from '../safety/cluster-hold.ts';
-import { getConfiguredWindowStatus } from '../safety/time-left.ts';
+import { readClusterHoldFile } from '../holds/cluster-hold.ts';
+import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import { isLastScheduleRemoved } from './missed-starts.ts';
 import { readScheduleQueue } from './queue.ts';
 import { listRetries } from './retries.ts';

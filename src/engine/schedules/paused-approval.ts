@@ -6,13 +6,13 @@
  */
 import type { Schedule } from '../../config/schedules.ts';
 import type { StateStore } from '../../ports/store.ts';
-import type { RunHeader } from '../journal/run-header.ts';
+import type { RunHeader } from '../stored-runs/run-header.ts';
 import { isRunOver, isRunUnattended, type RunState } from '../journal/run-state.ts';
-import { listUnfinishedRuns, readRun } from '../journal/stored-runs.ts';
-import { leavesWorkDue, listCompletedMachines } from '../journal/work-due.ts';
-import { readApprovalFile } from '../planning/approval-file.ts';
-import { getConfiguredWindowStatus } from '../safety/time-left.ts';
-import { findReservation, holdsUpSchedule } from './reservations.ts';
+import { listUnfinishedRuns, readRun } from '../stored-runs/stored-runs.ts';
+import { leavesWorkDue, listCompletedMachines } from '../outcome/work-due.ts';
+import { readApprovalFile } from '../approval/approval-file.ts';
+import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
+import { findReservation, holdsUpSchedule } from '../paused-runs/reservations.ts';
 import type { WorkState } from './work-state.ts';
 import { hasWave } from '../journal/turn-waves.ts';
 

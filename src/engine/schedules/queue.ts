@@ -1,7 +1,7 @@
 /** Stores the starts of schedules that are due, but have not had their turn yet. Only the holder of the run lock may change the file. */
 import { z } from 'zod';
 import type { StateStore } from '../../ports/store.ts';
-import { listRuns } from '../journal/stored-runs.ts';
+import { listRuns } from '../stored-runs/stored-runs.ts';
 
 const path = 'schedule-queue.json';
 /** `proxroll.service` deletes this file when it ends, and then has `proxroll-queue.timer` start it again. */

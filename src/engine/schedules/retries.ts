@@ -10,12 +10,12 @@ import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts'
 import { findNextStartMs, listStartsMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
-import { findLastSuccess, listRunHeaders, readRun } from '../journal/stored-runs.ts';
-import { findEarliestRetryMs, leavesWorkDue, listCompletedMachines, listDueMachines } from '../journal/work-due.ts';
-import { readApprovalFile } from '../planning/approval-file.ts';
-import { settleUsedApproval } from '../planning/approval.ts';
-import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
-import { findScheduleOfRun } from './holding-run.ts';
+import { findLastSuccess, listRunHeaders, readRun } from '../stored-runs/stored-runs.ts';
+import { findEarliestRetryMs, leavesWorkDue, listCompletedMachines, listDueMachines } from '../outcome/work-due.ts';
+import { readApprovalFile } from '../approval/approval-file.ts';
+import { settleUsedApproval } from '../approval/approval.ts';
+import { getConfiguredWindowStatus, getFollowingWindowMs } from '../maintenance-windows/time-left.ts';
+import { findScheduleOfRun } from '../paused-runs/holding-run.ts';
 import type { QueuedStart, ScheduleQueue, UnservedStart } from './queue.ts';
 import { isCaughtUp, listMachinesPatchedByHand } from './catching-up.ts';
 import { readWorkBesidePausedRun } from './paused-approval.ts';

@@ -3,7 +3,7 @@ import type { HostShell } from '../../clients/core/command.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { timerUnitQuery, type TimerUnit } from '../../clients/linux/timer-schedule.ts';
 import { getConfiguredCalendars, isTimerOverridden } from '../../config/schedule-checks.ts';
-import type { Runtime } from '../runtime.ts';
+import type { Runtime } from '../context/runtime.ts';
 
 export type ScheduleEnvironment = Pick<Runtime, 'config' | 'ports'>;
 

@@ -4,12 +4,12 @@ import type { Config } from '../../config/schema.ts';
 import { getScheduleName } from '../../model/run/run-schedule.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { listUnfinishedRuns, readCancelRequestOf } from '../journal/stored-runs.ts';
-import { hasRunOptions } from '../lifecycle/run-request.ts';
-import { getConfiguredWindowStatus, getFollowingWindowMs } from '../safety/time-left.ts';
+import { listUnfinishedRuns, readCancelRequestOf } from '../stored-runs/stored-runs.ts';
+import { hasRunOptions } from '../service-options/run-request.ts';
+import { getConfiguredWindowStatus, getFollowingWindowMs } from '../maintenance-windows/time-left.ts';
 import type { UnfinishedRunFacts } from './due-starts.ts';
-import { describePausedRun } from './holding-run.ts';
-import { canBePassed, findRunAhead, holdsUpSchedule } from './reservations.ts';
+import { describePausedRun } from '../paused-runs/holding-run.ts';
+import { canBePassed, findRunAhead, holdsUpSchedule } from '../paused-runs/reservations.ts';
 
 interface Environment {
   readonly config: Config;

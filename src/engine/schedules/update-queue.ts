@@ -7,7 +7,7 @@ import { isHeldAt } from '../../model/cluster/hold.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { defaultScheduleName } from '../../model/run/run-schedule.ts';
 import type { MissedStart } from '../../model/run/schedule-status.ts';
-import { readClusterHoldFile } from '../safety/cluster-hold.ts';
+import { readClusterHoldFile } from '../holds/cluster-hold.ts';
 import {
   addDueStarts,
   findHoldingRun,

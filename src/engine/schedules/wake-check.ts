@@ -2,7 +2,7 @@
  * Checks that the service will be started for each retry and each run that waits for its window. The service works that time out only when
  * it ends, so it knows neither a first window that is added later nor one that was moved while it was working.
  */
-import { readResumeMarker } from '../journal/stored-runs.ts';
+import { readResumeMarker } from '../stored-runs/stored-runs.ts';
 import { getFreshSinceMs } from './due-starts.ts';
 import { readScheduleQueue, readWakeTimeMs } from './queue.ts';
 import { listRetries } from './retries.ts';

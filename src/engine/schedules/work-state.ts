@@ -1,5 +1,5 @@
 /** Describes what has become of the work of a schedule's start. */
-import type { UsedApprovalAction } from '../planning/approval.ts';
+import type { UsedApprovalAction } from '../approval/approval.ts';
 
 export type WorkState =
   | { readonly kind: 'settled' | 'in-progress' }

@@ -8,8 +8,8 @@ import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import type { RunContext } from '../run-context.ts';
-import { waitUntilStepAllowed } from '../safety/step-permission.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { waitUntilStepAllowed } from '../disruptions/step-permission.ts';
 import { pollUntilAnswered, pollUntilSettled } from './probe-step.ts';
 import { startSlowStepStartWarningTimer } from './slow-start.ts';
 import {
@@ -20,9 +20,9 @@ import {
   type PendingStep,
   type StepExecution,
 } from './step-execution.ts';
-import type { StepProbeResult } from './step-handler.ts';
-import { catchTransientError, isTransientError, StepNotAllowedError, StepNotStartedError } from './transient-errors.ts';
-import { isStepOfKind } from '../machines/turn-progress.ts';
+import type { StepProbeResult } from '../context/step-handler.ts';
+import { catchTransientError, isTransientError, StepNotAllowedError, StepNotStartedError } from '../errors/transient-errors.ts';
+import { isStepOfKind } from '../turns/turn-progress.ts';
 import { retryAfterOutage } from './outage-retry.ts';
 
 type StepProgress = StepSituation['progress'];

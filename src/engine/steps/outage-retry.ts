@@ -2,10 +2,10 @@
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
-import type { RunContext } from '../run-context.ts';
-import { getTimeLeftMs } from '../safety/time-left.ts';
-import { minutesToMs } from './step-limits.ts';
-import { waitUntil, type PollResult } from './wait.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { getTimeLeftMs } from '../maintenance-windows/time-left.ts';
+import { minutesToMs } from '../waiting/step-limits.ts';
+import { waitUntil, type PollResult } from '../waiting/wait.ts';
 
 const minIntervalMs = 60_000;
 const maxIntervalMs = 10 * 60_000;

@@ -1,8 +1,8 @@
 /** Journals how far an unfinished step has got when the run gives up on it, so that no report has to guess. */
 import type { Step } from '../../model/plan/step.ts';
-import type { RunContext } from '../run-context.ts';
-import { runOrReturnSkipReason } from './failures.ts';
-import { findStepHandler } from './step-limits.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { runOrReturnSkipReason } from '../errors/failures.ts';
+import { findStepHandler } from '../waiting/step-limits.ts';
 
 /** Records nothing if the machine cannot be read. Reports then say that the step may have been partly done. */
 export async function recordPartialResult(step: Step, context: RunContext): Promise<void> {

@@ -3,8 +3,8 @@ import { isMachineStep } from '../../model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { describeMiddleOfStep, waitWithinDeadline, type PendingStep, type StepExecution } from './step-execution.ts';
-import type { StepProbeResult } from './step-handler.ts';
-import { isTransientError } from './transient-errors.ts';
+import type { StepProbeResult } from '../context/step-handler.ts';
+import { isTransientError } from '../errors/transient-errors.ts';
 import {
   createStuckWarning,
   createUnresponsiveHostPause,
@@ -12,8 +12,8 @@ import {
   hostReachableAgainMessage,
   retractRunWarning,
   type WarningEvent,
-} from './unresponsive-hosts.ts';
-import { throwIfPauseOrCancelRequested } from '../lifecycle/control-requests.ts';
+} from '../waiting/unresponsive-hosts.ts';
+import { throwIfPauseOrCancelRequested } from '../requests/control-requests.ts';
 
 /** A VM that has just started needs about 100 s before its guest agent responds. */
 const guestBootGraceMs = 180_000;

@@ -1,9 +1,9 @@
 /** Warns when a step cannot start because its machine is slow to respond. Without the warning, the journal would show nothing. */
 import { formatDuration } from '../../model/text/format.ts';
 import type { Step } from '../../model/plan/step.ts';
-import type { RunContext } from '../run-context.ts';
-import { hostReachableAgainMessage, retractRunWarning, type WarningEvent } from './unresponsive-hosts.ts';
-import { startTimer } from './background.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { hostReachableAgainMessage, retractRunWarning, type WarningEvent } from '../waiting/unresponsive-hosts.ts';
+import { startTimer } from '../waiting/background.ts';
 
 /** The delay before the warning. A timer triggers the warning, because a single query can hang for minutes on an overloaded machine. */
 const warnAfterMs = 30_000;

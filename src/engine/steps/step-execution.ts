@@ -5,12 +5,12 @@ import { isMachineStep, type Step, type StepId } from '../../model/plan/step.ts'
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
-import type { RunContext } from '../run-context.ts';
-import type { PendingStepStatus, StepHandler, StepLimit } from './step-handler.ts';
-import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from './step-limits.ts';
-import { createUnresponsiveHostPause, getUnresponsiveHostName } from './unresponsive-hosts.ts';
-import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from './wait.ts';
+import { ProcessStoppedError } from '../requests/control-requests.ts';
+import type { RunContext } from '../context/run-context.ts';
+import type { PendingStepStatus, StepHandler, StepLimit } from '../context/step-handler.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from '../waiting/step-limits.ts';
+import { createUnresponsiveHostPause, getUnresponsiveHostName } from '../waiting/unresponsive-hosts.ts';
+import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from '../waiting/wait.ts';
 
 export interface StepExecution {
   readonly step: Step;

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import { listTargetsOfStage, type RunTargets } from '../../model/plan/targets.ts';
 import { formatList } from '../../model/text/format.ts';
-import { excludeAllNodes, listStageNames, type NodePatchStage, type Runtime, withRebootsOfNamedNodes } from '../runtime.ts';
+import { excludeAllNodes, listStageNames, type NodePatchStage, type Runtime, withRebootsOfNamedNodes } from '../context/runtime.ts';
 import { resolveScheduleTargets, resolveTargets, type TargetProblem } from './resolve-targets.ts';
 import { formatConfigKeyWithLocation } from '../../config/source.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';

@@ -1,6 +1,6 @@
 /** Remembers which targets a schedule has relied on. A tag or pool that loses its last guest was probably renamed. */
-import { listRunHeaders, readRun } from '../journal/stored-runs.ts';
-import type { Runtime } from '../runtime.ts';
+import { listRunHeaders, readRun } from '../stored-runs/stored-runs.ts';
+import type { Runtime } from '../context/runtime.ts';
 
 /** Lists the targets that the schedule's last run has used, or has already reported as missing. */
 export async function readUsedTargets({ config, ports: { store } }: Runtime): Promise<readonly string[]> {

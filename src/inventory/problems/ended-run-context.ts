@@ -1,9 +1,9 @@
 /** Lets the health checks of a run be repeated after that run has ended. */
-import { HostRegistry } from '../../engine/host-registry.ts';
+import { HostRegistry } from '../../engine/context/host-registry.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { Timekeeper } from '../../engine/journal/timekeeper.ts';
-import type { RunContext } from '../../engine/run-context.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 
 export function createEndedRunContext(runtime: Runtime, cluster: ClusterState, state: RunState): RunContext {

@@ -1,6 +1,6 @@
 /** Compares the recorded snapshots and backups with the cluster, because the administrator may have deleted some since the last run. */
 import { forgetDeletedSnapshots } from '../../engine/records/match-cluster.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { isRemainingBackup } from '../../model/records/guest-copy.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';

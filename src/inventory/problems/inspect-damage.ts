@@ -2,9 +2,9 @@
 import { dpkgAuditQuery } from '../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { fstabMountsAndSharesQuery } from '../../clients/linux/share-mounts.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import { buildRecoveryTargets, listNodeBaselines, listOutdatedBaselines, toMachineBaseline } from '../../engine/safety/baselines.ts';
-import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import { buildRecoveryTargets, listNodeBaselines, listOutdatedBaselines, toMachineBaseline } from '../../engine/health/baselines.ts';
+import { waitUntil, type PollResult } from '../../engine/waiting/wait.ts';
 import { describeCrashing, listCrashing, steadyAfterMs } from '../../gates/machine-health/steadiness.ts';
 import { listCrashingSince, listFailures } from '../../gates/machine-health/workloads.ts';
 import { isRunning, type Workload } from '../../model/health/workload.ts';
@@ -16,15 +16,15 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { storageServerHealthChecks } from '../../stages/machines/server-checks.ts';
-import { compareHealth, type HealthComparison } from '../../stages/os-patching/verification/compare-health.ts';
-import { observeMachine } from '../../stages/os-patching/verification/observe-machine.ts';
-import { noExtraChecks, readHealth } from '../../stages/os-patching/verification/read-baseline.ts';
-import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/verification/recorded-baseline.ts';
-import { stableForMs } from '../../stages/os-patching/verification/settling.ts';
-import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verification/verdict.ts';
+import { compareHealth, type HealthComparison } from '../../stages/os-patching/health/compare-health.ts';
+import { observeMachine } from '../../stages/os-patching/health/observe-machine.ts';
+import { noExtraChecks, readHealth } from '../../stages/os-patching/health/read-baseline.ts';
+import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/health/recorded-baseline.ts';
+import { stableForMs } from '../../stages/os-patching/verdict/settling.ts';
+import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verdict/verdict.ts';
 import { listHaRecoveryProblems } from '../../stages/pve/steps/recovery-checks.ts';
 import { checkWebInterface } from '../../stages/pve/steps/upgrade-damage.ts';
-import { readTurn } from '../../engine/journal/turn-state.ts';
+import { readTurn } from '../../engine/turns/turn-state.ts';
 
 export interface DamageInspection {
   /** The machine is repaired if this is empty. */

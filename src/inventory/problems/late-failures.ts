@@ -1,10 +1,10 @@
 /** Checks each machine once more at the first refresh after its update or repair. What has failed since opens a problem, and nothing is rolled back. */
-import { readRun } from '../../engine/journal/stored-runs.ts';
-import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
+import { readRun } from '../../engine/stored-runs/stored-runs.ts';
+import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
 import { addLateDamage, storeLateDamage } from '../../engine/records/late-damage.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';

@@ -1,5 +1,5 @@
 /** Looks up the backups that open problems offer, because the administrator or their retention may have deleted them. */
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { GuestCopy } from '../../model/records/guest-copy.ts';

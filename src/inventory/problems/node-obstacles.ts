@@ -1,6 +1,6 @@
 /** Repeats the checks for which the timer has skipped a node. Their advice, such as removing a dead node, can be harmful once it is outdated. */
 import { findSchedule, applyRunSchedule } from '../../config/schedules.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';

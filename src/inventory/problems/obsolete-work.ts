@@ -1,6 +1,6 @@
 /** Decides from a fresh inventory which unfinished work no run has to do any more. */
 import { findSchedule } from '../../config/schedules.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';

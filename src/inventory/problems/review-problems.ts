@@ -4,17 +4,17 @@
  *
  * To see a repair, a refresh repeats the checks of the run that caused the damage. That run's journal is kept until then.
  */
-import { listUnfinishedRuns, readRun } from '../../engine/journal/stored-runs.ts';
-import { listTurnSteps } from '../../engine/machines/turn-progress.ts';
+import { listUnfinishedRuns, readRun } from '../../engine/stored-runs/stored-runs.ts';
+import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { readGuestPoolFault } from '../../stages/os-patching/pools/host-fault.ts';
+import { readGuestPoolFault } from '../../stages/os-patching/storage/host-fault.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import {
@@ -26,8 +26,8 @@ import {
 } from './inspect-damage.ts';
 import { recheckNodeObstacle } from './node-obstacles.ts';
 import { updateWorseningProblems } from './worsening-problems.ts';
-import { judgeTurn } from '../../engine/records/turn-result.ts';
-import { findDoubt } from '../../engine/machines/remaining-work.ts';
+import { judgeTurn } from '../../engine/outcome/turn-result.ts';
+import { findDoubt } from '../../engine/turns/remaining-work.ts';
 import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import { endObsoleteWork } from './obsolete-work.ts';
 import { minRecheckAgeMs } from './late-failures.ts';

@@ -1,4 +1,4 @@
-/** The outcomes of a run and of its machines. `src/engine/journal/outcome.ts` decides them, and every view shows that answer. */
+/** The outcomes of a run and of its machines. `src/engine/outcome/outcome.ts` decides them, and every view shows that answer. */
 
 /**
  * - `interrupted`: the run is unfinished, and no process is executing it.

@@ -10,8 +10,8 @@ import { buildMachineStatusRows, type MachineStatusRow } from '../status/machine
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
-import { getInstalledPackages, listRebootedMachines } from '../../engine/journal/machine-changes.ts';
-import { readTurn } from '../../engine/journal/turn-state.ts';
+import { getInstalledPackages, listRebootedMachines } from '../../engine/turns/machine-changes.ts';
+import { readTurn } from '../../engine/turns/turn-state.ts';
 
 /** Records what one run changed on one node. */
 export interface NodePatchRecord {

@@ -31,12 +31,12 @@ import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivity
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
 import type { HookExecution } from '../../model/run/hook.ts';
 import { getDrainStatus, type DrainStatus } from '../status/drain-status.ts';
-import { listSkippedMachines } from '../../engine/journal/skipped-machines.ts';
-import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
+import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import type { RunTargets } from '../../model/plan/targets.ts';
-import { getInstalledPackages, hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
-import { readTurn } from '../../engine/journal/turn-state.ts';
+import { getInstalledPackages, hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
+import { readTurn } from '../../engine/turns/turn-state.ts';
 
 export interface RunReport extends RunAudit {
   /** The format version is incremented when the meaning of a field changes. */

@@ -15,9 +15,9 @@ import {
   type RunState,
   type StepState,
 } from '../../engine/journal/run-state.ts';
-import { findNodeAwaitedForRestart } from '../../engine/journal/skipped-machines.ts';
+import { findNodeAwaitedForRestart } from '../../engine/outcome/skipped-machines.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
-import { getTurnOutcome, hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../../engine/journal/outcome.ts';
+import { getTurnOutcome, hasTurnFailed, isUnhealthyAtEnd, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import type { MachineOutcome, NamedMachineOutcome } from '../../model/run/outcome.ts';
 import { buildWaveName, findWave, parseWaveName } from '../../engine/journal/turn-waves.ts';
 

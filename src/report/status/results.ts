@@ -21,7 +21,7 @@ import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
 import { describeStep, formatStepTitle } from '../../model/plan/step-descriptions.ts';
-import { hasFetchFailed, listUnpatchedMachines } from '../../engine/journal/unpatched-machines.ts';
+import { hasFetchFailed, listUnpatchedMachines } from '../../engine/outcome/unpatched-machines.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import {
   formatDrainOutcome,
@@ -31,10 +31,10 @@ import {
   type DrainStatus,
 } from './drain-status.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
-import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
-import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/journal/machine-changes.ts';
+import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */

@@ -1,5 +1,5 @@
 /** Formats the status of a run for `proxroll status`, for the end of `proxroll run`, and for systemd. */
-import { hasRunChangedAnything } from '../../engine/journal/machine-changes.ts';
+import { hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -30,9 +30,9 @@ import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 import { summarizeCveResults } from '../../model/cves/run-results.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
-import { listSkippedMachines } from '../../engine/journal/skipped-machines.ts';
+import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
 import { getDrainStatus } from './drain-status.ts';
-import { getRunOutcome } from '../../engine/journal/outcome.ts';
+import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isNoteReported, isSkipReported, isTurnReported } from './repeated-problems.ts';

@@ -7,7 +7,7 @@ import { listConfiguredMachines, getMachineSshTarget } from '../../config/machin
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Host } from '../../ports/shell.ts';
 import { CertificateTargetError } from './targets/target.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 
 export type CertificateHostLookupContext = Pick<Runtime, 'ports' | 'config'> & {
   readonly cluster: Pick<ClusterState, 'nodes' | 'ownNode'>;

@@ -4,7 +4,7 @@ import type { CertificateConfig } from '../../config/sections/certificates.ts';
 import { wildcardToProbeHostname, parseCertificateChain, type Certificate } from './x509.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { NetworkProbeError, type NetworkProbe } from '../../ports/net.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { ProxyManagerSession } from './clients/proxy-manager.ts';
 import { openFileCertificateTarget } from './targets/file-target.ts';
 import { openProxyManagerTarget } from './targets/proxy-manager-target.ts';

@@ -15,10 +15,10 @@ import { certificateNotDueReason, type SkipReason } from '../../model/plan/plan.
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
-import { buildMachineStepId } from '../../engine/steps/step-ids.ts';
-import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
+import { createMachineStep, type MachineStepHandlers } from '../../engine/context/step-handler.ts';
+import { buildMachineStepId } from '../../engine/turns/step-ids.ts';
+import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/context/runtime.ts';
 import { readCaCertificateIfReachable } from './signing.ts';
 import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
 import {

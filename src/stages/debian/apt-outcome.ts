@@ -4,7 +4,7 @@
  */
 import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '../../clients/apt/dpkg.ts';
 import { runQueries } from '../../clients/core/query.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
 import { findBootWarnings, findFailedAptHook, type AptWarning } from './clients/apt-warnings.ts';
 
 export async function reportBootWarnings(machine: string, log: string, context: RunContext): Promise<void> {

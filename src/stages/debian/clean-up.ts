@@ -20,9 +20,9 @@ import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
-import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../engine/context/step-handler.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import { tolerateAptHookFailure } from './apt-outcome.ts';
 import {
   isKernelPackage,

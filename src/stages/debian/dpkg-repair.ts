@@ -8,8 +8,8 @@ import { upgradeRepairUnitName } from '../../clients/linux/unit-names.ts';
 import type { Config } from '../../config/schema.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../engine/context/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,

@@ -3,8 +3,8 @@ import { findActiveHold, formatHoldSummary, formatReleaseHoldHint } from '../../
 import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { RunContext } from '../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 
 /**
  * Pauses the run if an administrator has put the machine on hold with a hold file.

@@ -2,11 +2,11 @@
 import { dpkgAuditQuery, installedPackagesQuery, wasDpkgBusyDuringAudit } from '../../clients/apt/dpkg.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
 import { isPackageChangePending, stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { PartialStepResult } from '../../model/run/event.ts';
 import { readSystemdJobState } from './systemd-job.ts';
-import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../engine/turns/machine-changes.ts';
 
 /**
  * Returns `undefined` while the upgrade is still running. A package whose new files are in place counts, even if it is not configured.

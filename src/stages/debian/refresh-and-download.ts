@@ -3,8 +3,8 @@ import { distUpgradeArgv, downgradeArgv, aptUpdateArgv } from '../../clients/apt
 import { downloadUnitName, packageListRefreshUnitName } from '../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode } from '../../model/run/pause.ts';
 import type { DownloadPackagesStep, Step } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../engine/context/step-handler.ts';
 import { removeSystemdJob, pollSystemdJob, buildPackageLockRetryResult, startSystemdJob, type SystemdJobState } from './systemd-job.ts';
 import { withAptPins } from '../../clients/apt/pins.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';

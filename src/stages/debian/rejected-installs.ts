@@ -3,10 +3,10 @@ import { installedSourcesQuery } from '../../clients/apt/installed-sources.ts';
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQueries, runQuery, type Query } from '../../clients/core/query.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
-import { withAddedPackages } from '../../engine/journal/machine-changes.ts';
-import { listRejectedInstallNotes } from '../../engine/machines/remaining-work.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { withAddedPackages } from '../../engine/turns/machine-changes.ts';
+import { listRejectedInstallNotes } from '../../engine/turns/remaining-work.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import { emptyPackageSet, type PackageChange, type WithheldVersion } from '../../model/packages/package-set.ts';
 import {
   buildRejectionBaseline,
@@ -23,7 +23,7 @@ import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';
 import { readWithheldVersions } from './pending-packages.ts';
-import { findMachinePlan } from '../../engine/machines/turn-updates.ts';
+import { findMachinePlan } from '../../engine/turns/turn-updates.ts';
 
 export interface RejectionCheck {
   readonly shell: HostShell;

@@ -24,12 +24,12 @@ import {
   checkAndClearRemoteJobFinished,
   stopWatchingRemoteJob,
   type RemoteJobWaitResult,
-} from '../../engine/steps/remote-jobs.ts';
-import type { PerRunState } from '../../engine/per-run-state.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
-import { isTransientError, unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
-import { saveProgramLog } from '../../engine/journal/program-logs.ts';
+} from '../../engine/context/remote-jobs.ts';
+import type { PerRunState } from '../../engine/context/per-run-state.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../engine/context/step-handler.ts';
+import { isTransientError, unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
+import { saveProgramLog } from '../../engine/stored-runs/program-logs.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
 
 export type SystemdJobState =
@@ -185,7 +185,7 @@ interface LiveLog {
   readonly fetchedAtMs: number;
 }
 
-declare module '../../engine/per-run-state.ts' {
+declare module '../../engine/context/per-run-state.ts' {
   interface PerRunState {
     liveJobLogs?: Map<string, LiveLog>;
   }

@@ -18,8 +18,8 @@ import { stripArchitecture, isPackageChangePending, type PackageChange, type Pac
 import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../engine/context/step-handler.ts';
 import { mayRepairDpkg } from './dpkg-repair.ts';
 import { buildPackageLockWaitResult } from './systemd-job.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';

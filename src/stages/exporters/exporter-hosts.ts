@@ -8,7 +8,12 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { Host } from '../../ports/shell.ts';
 import { selectGuestsToPatch } from '../guests/select-guests.ts';
-import { getEffectiveMachineConfig, getMachineConnectionTarget, getMachineId, type MachinePatchSelection } from '../os-patching/machine.ts';
+import {
+  getEffectiveMachineConfig,
+  getMachineConnectionTarget,
+  getMachineId,
+  type MachinePatchSelection,
+} from '../os-patching/machine/machine.ts';
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../config/node-settings.ts';
 

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { fetchPrometheusTargets, type PrometheusTarget } from './clients/prometheus.ts';
 import { getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
 import { isLoopbackAddress, formatSocketAddress } from '../../model/network/listen-address.ts';

@@ -12,9 +12,9 @@ import { noUpdatesSkipReason, type SkippedMachine, type SkipReason } from '../..
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
-import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachinePatchStage } from '../../engine/runtime.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/context/step-handler.ts';
+import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage } from '../../engine/context/runtime.ts';
 import {
   readExporterState,
   getExporterFilesToWrite,

@@ -1,16 +1,16 @@
 /** Protects the clients that write to a guest over SMB. Unlike a server under `machines`, the guest stays online and is never skipped for them. */
-import { ProcessStoppedError } from '../../engine/lifecycle/control-requests.ts';
-import { getHostShell, type RunContext } from '../../engine/run-context.ts';
-import { getTimeLeftMs } from '../../engine/safety/time-left.ts';
-import type { MachineStepHandler } from '../../engine/steps/step-handler.ts';
-import { waitUntil, type PollResult } from '../../engine/steps/wait.ts';
+import { ProcessStoppedError } from '../../engine/requests/control-requests.ts';
+import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
+import { getTimeLeftMs } from '../../engine/maintenance-windows/time-left.ts';
+import type { MachineStepHandler } from '../../engine/context/step-handler.ts';
+import { waitUntil, type PollResult } from '../../engine/waiting/wait.ts';
 import { servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { formatShortList } from '../../model/text/format.ts';
-import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '../os-patching/steps/define-step.ts';
+import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '../os-patching/machine/define-step.ts';
 import { listAwaitedWriters, readSambaWriters } from '../pve/discovery/samba-writers.ts';
-import { catchTransientError } from '../../engine/steps/transient-errors.ts';
+import { catchTransientError } from '../../engine/errors/transient-errors.ts';
 
 const maxWaitMs = 10 * 60_000;
 

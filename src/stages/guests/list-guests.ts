@@ -8,13 +8,13 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isGuestEnrolled } from '../../gates/machine-health/health-baseline.ts';
 import { formatGuestTitle, type GuestListRow } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { Runtime } from '../../engine/runtime.ts';
-import { summarizePendingUpdates } from '../os-patching/inspection.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { summarizePendingUpdates } from '../os-patching/inspection/inspection.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
-import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine.ts';
+import { getMachineConnectionTarget, guestToMachine } from '../os-patching/machine/machine.ts';
 import { findSelectionProblem, getNotRunningSkipReason } from './select-guests.ts';
 import { findMachineRecord } from '../../model/records/machine-record.ts';
-import { readPatchHistory } from '../os-patching/withhold-updates.ts';
+import { readPatchHistory } from '../os-patching/inspection/withhold-updates.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
 export async function listGuestUpdateStatuses(

@@ -12,8 +12,8 @@ import type { Config } from '../../config/schema.ts';
 import { formatClearHaErrorHint, formatGuestTitle, getHaServiceId, unreadableHaState, type GuestFacts } from '../../model/guests/guest.ts';
 import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
-import { guestToMachine, type MachinePatchSelection } from '../os-patching/machine.ts';
+import { getNodeHoldSkipReason } from '../os-patching/machine/node-hold.ts';
+import { guestToMachine, type MachinePatchSelection } from '../os-patching/machine/machine.ts';
 import { namesDeletedGuest } from '../../model/records/named-guests.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;

@@ -1,9 +1,9 @@
 /** This stage installs updates inside guests. A guest that needs a restart is restarted from its Proxmox node. */
-import type { MachinePatchStage } from '../../engine/runtime.ts';
-import type { MachineStepHandler, MachineStepHandlers } from '../../engine/steps/step-handler.ts';
+import type { MachinePatchStage } from '../../engine/context/runtime.ts';
+import type { MachineStepHandler, MachineStepHandlers } from '../../engine/context/step-handler.ts';
 import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
-import { readGuestsStoredOnMachine } from '../os-patching/steps/dependencies.ts';
+import { readGuestsStoredOnMachine } from '../os-patching/dependencies/dependencies.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
 import { selectGuestsToPatch } from './select-guests.ts';
 import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';

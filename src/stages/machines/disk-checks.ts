@@ -1,5 +1,5 @@
 /** Identifies the disk checks that a machine has passed. A baseline stores these keys, so that messages can be reworded freely. */
-import type { MachineHealthBaseline } from '../os-patching/verification/recorded-baseline.ts';
+import type { MachineHealthBaseline } from '../os-patching/health/recorded-baseline.ts';
 import { toDiskCheckKey } from '../../compat/health-texts.ts';
 
 const descriptions = {

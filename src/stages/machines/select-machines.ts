@@ -4,8 +4,13 @@ import type { Config } from '../../config/schema.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getGuestSkipReason } from '../guests/select-guests.ts';
-import { getNodeHoldSkipReason } from '../os-patching/node-hold.ts';
-import { guestToMachine, applianceProductsByMachineKind, type MachineToPatch, type MachinePatchSelection } from '../os-patching/machine.ts';
+import { getNodeHoldSkipReason } from '../os-patching/machine/node-hold.ts';
+import {
+  guestToMachine,
+  applianceProductsByMachineKind,
+  type MachineToPatch,
+  type MachinePatchSelection,
+} from '../os-patching/machine/machine.ts';
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,

@@ -9,8 +9,8 @@ import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 
 async function readServedStorages(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   const { addresses } = await runQueries(getHostShell(context, step.node), { addresses: globalIpAddressesQuery });

@@ -14,9 +14,9 @@ import { omvPendingModulesQuery } from './clients/openmediavault.ts';
 import { runQueryList, runQueries } from '../../clients/core/query.ts';
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import { getHostShell } from '../../engine/run-context.ts';
-import type { StageSpecificHealthChecks } from '../os-patching/verification/read-baseline.ts';
-import type { MachineHealthBaseline } from '../os-patching/verification/recorded-baseline.ts';
+import { getHostShell } from '../../engine/context/run-context.ts';
+import type { StageSpecificHealthChecks } from '../os-patching/health/read-baseline.ts';
+import type { MachineHealthBaseline } from '../os-patching/health/recorded-baseline.ts';
 import { buildDiskCheckKey, describeDiskCheck, upgradeLegacyDiskBaseline } from './disk-checks.ts';
 
 export const storageServerHealthChecks: StageSpecificHealthChecks = {

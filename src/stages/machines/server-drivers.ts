@@ -11,8 +11,8 @@ import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { combineQueryResults } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
-import type { RunContext } from '../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import {
   pbsActiveOperationCountQuery,
   takeDatastoreOfflineCommand,

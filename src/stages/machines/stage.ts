@@ -2,17 +2,17 @@
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { PauseError } from '../../model/run/pause.ts';
-import { getHostShell } from '../../engine/run-context.ts';
-import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
-import { wrapQueryErrorAsStepNotStarted } from '../../engine/steps/transient-errors.ts';
-import type { MachinePatchStage } from '../../engine/runtime.ts';
+import { getHostShell } from '../../engine/context/run-context.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/context/step-handler.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../engine/errors/transient-errors.ts';
+import type { MachinePatchStage } from '../../engine/context/runtime.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
-import type { PatchableMachineInspection } from '../os-patching/inspection.ts';
-import { getMachineId, type MachineToPatch } from '../os-patching/machine.ts';
+import type { PatchableMachineInspection } from '../os-patching/inspection/inspection.ts';
+import { getMachineId, type MachineToPatch } from '../os-patching/machine/machine.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
-import { getListRecordedBeforePatching } from '../os-patching/steps/define-step.ts';
+import { getListRecordedBeforePatching } from '../os-patching/machine/define-step.ts';
 import { planGuestRollback } from '../os-patching/rollback/rollback-steps.ts';
-import type { StageSpecificPatchStepsByPhase } from '../os-patching/plan-machine.ts';
+import type { StageSpecificPatchStepsByPhase } from '../os-patching/plan/plan-machine.ts';
 import { selectMachinesToPatch } from './select-machines.ts';
 import { listInterfacesKeepingNameAtBoot, storageServerHealthChecks } from './server-checks.ts';
 import { shutDownDependentGuestsHandler, startDependentGuestsHandler } from './steps/dependent-guests.ts';
@@ -24,7 +24,7 @@ import {
   wrapStepWithStorageServerOffline,
 } from './steps/offline.ts';
 import { applyOmvSettingsHandler } from './steps/apply-omv-settings.ts';
-import { planFailedSnapshotCleanUp } from '../os-patching/rollback/snapshot-steps.ts';
+import { planFailedSnapshotCleanUp } from '../os-patching/snapshots/snapshot-steps.ts';
 import { cleanUpGuestsAfterRun } from '../os-patching/clean-up-after-run.ts';
 import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';
 import { mapPackageSteps } from '../../model/packages/package-manager.ts';

@@ -1,7 +1,7 @@
 /** The work on guests that follows the final health check. The stages share this function, so that it runs once. */
-import type { RunContext } from '../../engine/run-context.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
 import type { HealthProblem } from '../../model/run/health.ts';
-import { pruneCopiesAfterRun } from './copies/prune-copies.ts';
+import { pruneCopiesAfterRun } from './retention/prune-copies.ts';
 import { completeEarlierRollbacks } from './rollback/earlier-rollbacks.ts';
 
 /** Pruning comes first, because it may free the room that a rollback needs. */

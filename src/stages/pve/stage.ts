@@ -1,7 +1,7 @@
 /** Defines the stage that patches the Proxmox VE nodes. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
-import { HostRegistry } from '../../engine/host-registry.ts';
-import type { NodePatchStage } from '../../engine/runtime.ts';
+import { HostRegistry } from '../../engine/context/host-registry.ts';
+import type { NodePatchStage } from '../../engine/context/runtime.ts';
 import { runPreflightChecks } from './checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';
 import { withStartedGuests } from './discovery/live-guests.ts';

@@ -6,7 +6,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { NetworkDevice } from '../../model/network/network-device.ts';
 import { mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { ShellError, type Host } from '../../ports/shell.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { mutatingCommand, runCommandOrThrow, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 
 /**

@@ -3,7 +3,7 @@ import { listUnifiControllers, type UnifiControllerConfig } from '../../config/m
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { NetworkDeviceListRow, UnreachableNetworkController, NetworkDevice } from '../../model/network/network-device.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { discoverUnifiNetwork } from './stage.ts';
 
 export interface UnifiDeviceList {

@@ -10,17 +10,17 @@ import { sortDevicesDownstreamFirst, type NetworkDevice } from '../../model/netw
 import { noUpdatesSkipReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../model/plan/step.ts';
-import type { RunContext } from '../../engine/run-context.ts';
-import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/steps/step-handler.ts';
-import { runOrReturnSkipReason } from '../../engine/steps/failures.ts';
-import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/runtime.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import { createMachineStep, type MachineStepHandler, type MachineStepHandlers } from '../../engine/context/step-handler.ts';
+import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
+import type { Runtime, PlannedMachine, MachinePatchStage, StagePlan } from '../../engine/context/runtime.ts';
 import { assessDeviceOutage } from './outage-impact.ts';
 import { readNetworkTopology, getUnifiControllerSession, type NetworkTopology } from './topology.ts';
 import { backUpUnifiControllerHandler, waitForIdleNetworkHandler } from './steps/before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError } from './steps/device-access.ts';
 import { restartUnifiDeviceHandler } from './steps/restart.ts';
 import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint } from './device-ssh.ts';
-import { selectTargets } from '../os-patching/select-targets.ts';
+import { selectTargets } from '../os-patching/selection/select-targets.ts';
 import type { Cause } from '../../model/run/cause.ts';
 
 const name = 'unifi';

@@ -9,7 +9,7 @@ import type { NetworkDevice, WiredNetworkClient } from '../../model/network/netw
 import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { ShellError } from '../../ports/shell.ts';
-import type { Runtime } from '../../engine/runtime.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
 import { UnifiController } from './clients/controller.ts';
 import { fetchUnifiDevices, fetchWiredClients } from './clients/site-api.ts';
 

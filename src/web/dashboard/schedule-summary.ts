@@ -3,7 +3,7 @@
  * every ten minutes while the web UI is on.
  */
 import { z } from 'zod';
-import { readJsonFile } from '../../engine/json-file.ts';
+import { readJsonFile } from '../../engine/state-files/json-file.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isScheduleFailing } from '../../model/run/failing-schedule.ts';

@@ -2,7 +2,7 @@
  * Serves the status for dashboards, which is the only route that accepts a Proxmox VE API token. It has no access to the root helper, so a
  * token cannot reach it and a request starts no process.
  */
-import { markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { StateStore } from '../../ports/store.ts';

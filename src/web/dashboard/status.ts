@@ -1,5 +1,5 @@
 /** Derives the status for dashboards from the same runs, problems and inventory as `proxroll status`. */
-import { getRunOutcome } from '../../engine/journal/outcome.ts';
+import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';

@@ -9,7 +9,7 @@ import { formatRunHeadline, formatRunOutcome } from '../../report/status/results
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../page-data.ts';
 import { formatAge } from './components.ts';
-import { getRunOutcome, hasRunFailures } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, hasRunFailures } from '../../engine/outcome/outcome.ts';
 import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
 import { isNoteReported, isTurnReported } from '../../report/status/repeated-problems.ts';
 import { markEndedDoubts } from '../../report/status/ended-doubts.ts';

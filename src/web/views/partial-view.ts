@@ -31,7 +31,7 @@ import { isRunActive } from './run.ts';
 import { renderStartNotices } from './start-notices.ts';
 import { findDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
 import { formatUndrainCommand } from '../../report/status/drain-status.ts';
-import { getRunOutcome, markIfInterrupted, wasReturnedToService } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, markIfInterrupted, wasReturnedToService } from '../../engine/outcome/outcome.ts';
 import { renderRestrictedOpenProblems } from './open-problems.ts';
 
 const notice = markup`<p class="note neutral">You see only the nodes and guests that you may audit. Package names, logs, warnings and reasons

@@ -1,5 +1,5 @@
 /** Renders the table of runs, newest first, with links to their reports. */
-import { getRunOutcome, markIfInterrupted } from '../../engine/journal/outcome.ts';
+import { getRunOutcome, markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import { formatDuration } from '../../model/text/format.ts';

@@ -8,7 +8,7 @@ import { after, describe, test } from 'node:test';
 import { createFileStateStore } from '../../../src/adapters/files/file-store.ts';
 import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
 import { DiskFullError } from '../../../src/ports/store.ts';
-import { readRun } from '../../../src/engine/journal/stored-runs.ts';
+import { readRun } from '../../../src/engine/stored-runs/stored-runs.ts';
 import { descendants } from '../ssh/sshd.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'proxroll-store-'));

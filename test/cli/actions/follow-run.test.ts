@@ -5,7 +5,7 @@ import type { FollowRunResult } from '../../../src/cli/interfaces.ts';
 import { followRunJournal } from '../../../src/cli/actions/follow-run.ts';
 import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shell.ts';
 import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
-import { writeResumeMarker } from '../../../src/engine/journal/stored-runs.ts';
+import { writeResumeMarker } from '../../../src/engine/stored-runs/stored-runs.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';

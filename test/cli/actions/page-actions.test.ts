@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { WebUiRootOnlyData, WebUiAction, WebUiActionResult } from '../../../src/web/page-actions.ts';
 import { readInventory } from '../../../src/engine/inventory/inventory-file.ts';
-import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
+import { readNewestFullPlan } from '../../../src/engine/approval/saved-plans.ts';
 import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
 import { fromStored, webUiResultLayout } from '../../../src/model/stored-names.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';

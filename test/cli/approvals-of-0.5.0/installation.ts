@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import type { GuestSpec, PackageSpec } from '../../../sim/world/spec.ts';
-import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const library = { name: 'libssl3t64', source: 'openssl', from: '3.5.1-1', to: '3.5.1-1+deb13u1', changelog: ['CVE-2026-1111'] };

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
-import { readCancelRequest, sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { readCancelRequest, sendControlRequest } from '../../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 async function pausedRun(): Promise<SimulatedProgram> {

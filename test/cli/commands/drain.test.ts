@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
-import { findUnfinishedRun } from '../../../src/engine/journal/stored-runs.ts';
-import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { findUnfinishedRun } from '../../../src/engine/stored-runs/stored-runs.ts';
+import { sendControlRequest } from '../../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const createProgram = () => SimulatedProgram.make({ world: threeNodeWorld, ownNode: 'pve1', config: '{}' });

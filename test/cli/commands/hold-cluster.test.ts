@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
-import { readClusterHold } from '../../../src/engine/safety/cluster-hold.ts';
+import { readClusterHold } from '../../../src/engine/holds/cluster-hold.ts';
 import type { Shell } from '../../../src/ports/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../../src/engine/requests/control-requests.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const [good, bad] = ['6.14.11-4-pve', '6.17.4-2-pve'];

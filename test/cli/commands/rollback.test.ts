@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import { Journal } from '../../../src/engine/journal/journal.ts';
-import { sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { sendControlRequest } from '../../../src/engine/requests/control-requests.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { FakeTerminal } from '../../report/fake-terminal.ts';
 import { bad, buildBadKernelWorld, good } from '../../stages/pve/rollback/bad-kernel.ts';

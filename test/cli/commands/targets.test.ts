@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
+import { readNewestFullPlan } from '../../../src/engine/approval/saved-plans.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const inside = "{ pending: [{ name: curl, from: '1', to: '2' }] }";

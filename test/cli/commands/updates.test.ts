@@ -5,7 +5,7 @@ import { publishPackages } from '../../../sim/packages/apt.ts';
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { Exit } from '../../../src/cli/exit-codes.ts';
-import { readNewestFullPlan } from '../../../src/engine/planning/saved-plans.ts';
+import { readNewestFullPlan } from '../../../src/engine/approval/saved-plans.ts';
 import { FakeTerminal } from '../../report/fake-terminal.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 

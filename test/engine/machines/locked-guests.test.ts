@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeLastingLock, findLockedGuest, waitForAnyUnlock, type LockedGuest } from '../../../src/engine/machines/locked-guests.ts';
-import type { MachinePatchStage } from '../../../src/engine/runtime.ts';
+import type { MachinePatchStage } from '../../../src/engine/context/runtime.ts';
 import type { TaskFacts } from '../../../src/model/cluster/task.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest } from '../../builders/cluster.ts';
 import { buildMachineStep, buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
-import { BackupSite, backupTask } from '../safety/backup-site.ts';
+import { BackupSite, backupTask } from '../backup-jobs/backup-site.ts';
 import { formatCause } from '../../../src/model/run/cause.ts';
 
 const turn = buildTestMachinePlan({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findEndedWorkloads } from '../../../src/engine/planning/ended-workloads.ts';
-import type { Runtime } from '../../../src/engine/runtime.ts';
+import type { Runtime } from '../../../src/engine/context/runtime.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { ShellError, type Host, type Shell } from '../../../src/ports/shell.ts';
 import { clusterState, config, guest } from '../../builders/cluster.ts';

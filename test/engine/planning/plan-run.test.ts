@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildFullPlan } from '../../../src/engine/lifecycle/build-plan.ts';
-import { readApproval, saveApproval } from '../../../src/engine/planning/approval.ts';
+import { buildFullPlan } from '../../../src/engine/planning/build-plan.ts';
+import { readApproval, saveApproval } from '../../../src/engine/approval/approval.ts';
 import { deleteUsedApproval, planAndAdmitRun, RunStartRefusedError } from '../../../src/engine/planning/plan-run.ts';
-import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
-import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../src/engine/runtime.ts';
+import { findPlanByDigest, savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
+import type { MachinePatchStage, PreflightCheckScope, Runtime } from '../../../src/engine/context/runtime.ts';
 import type { RunTrigger } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import type { Rollback } from '../../../src/model/run/rollback.ts';

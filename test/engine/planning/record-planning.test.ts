@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordPlanning } from '../../../src/engine/planning/record-planning.ts';
-import type { MachinePatchStage } from '../../../src/engine/runtime.ts';
+import type { MachinePatchStage } from '../../../src/engine/context/runtime.ts';
 import type { InspectedSystem } from '../../../src/model/plan/planning-record.ts';
 import { buildTestMachinePlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';

@@ -8,7 +8,7 @@ import { SimDisk } from '../../../sim/runtime/store.ts';
 import type { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
 import { Journal } from '../../../src/engine/journal/journal.ts';
-import type { Runtime } from '../../../src/engine/runtime.ts';
+import type { Runtime } from '../../../src/engine/context/runtime.ts';
 import type { RunEvent, RunEventPayload } from '../../../src/model/run/event.ts';
 import type { PauseCode } from '../../../src/model/run/pause.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { saveLastStartAttempt } from '../../../src/engine/lifecycle/last-start.ts';
+import { saveLastStartAttempt } from '../../../src/engine/stored-runs/last-start.ts';
 import { readScheduleQueue, type QueuedStart, type ScheduleQueue } from '../../../src/engine/schedules/queue.ts';
 import {
   dropWaitingStarts,
@@ -12,7 +12,7 @@ import {
 } from '../../../src/engine/schedules/take-turns.ts';
 import { at, ScheduleSite } from './schedule-site.ts';
 import { Journal } from '../../../src/engine/journal/journal.ts';
-import { saveUsedApproval, withdrawApprovals } from '../../../src/engine/planning/approval.ts';
+import { saveUsedApproval, withdrawApprovals } from '../../../src/engine/approval/approval.ts';
 
 const named = `schedules:
   guests: { schedule: sun 05:00, reboot: never }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { executeStep } from '../../../src/engine/steps/execute-step.ts';
-import type { MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
-import { StepNotAllowedError, StepNotStartedError } from '../../../src/engine/steps/transient-errors.ts';
+import type { MachineStepHandler } from '../../../src/engine/context/step-handler.ts';
+import { StepNotAllowedError, StepNotStartedError } from '../../../src/engine/errors/transient-errors.ts';
 import { EngineHarness } from '../harness.ts';
 import { again, busyBackupServer, done, failToConnect, notYet, ScriptedStep, type Call, type Script } from '../scripted-step.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { recordPartialResult } from '../../../src/engine/steps/partial-result.ts';
-import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
+import { UnreadableStateError } from '../../../src/engine/errors/transient-errors.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildPackageSet } from '../../builders/plans.ts';

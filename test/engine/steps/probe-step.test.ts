@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pollUntilAnswered, pollUntilSettled } from '../../../src/engine/steps/probe-step.ts';
 import { createStepExecution } from '../../../src/engine/steps/step-execution.ts';
-import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
+import { UnreadableStateError } from '../../../src/engine/errors/transient-errors.ts';
 import type { Step } from '../../../src/model/plan/step.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { buildNodeStep } from '../../builders/plans.ts';

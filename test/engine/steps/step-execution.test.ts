@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { watchRemoteJob } from '../../../src/engine/steps/remote-jobs.ts';
+import { watchRemoteJob } from '../../../src/engine/context/remote-jobs.ts';
 import {
   createStepExecution,
   describeStepFailure,
@@ -8,7 +8,7 @@ import {
   outsideDeadline,
   waitWithinDeadline,
 } from '../../../src/engine/steps/step-execution.ts';
-import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
+import { UnreadableStateError } from '../../../src/engine/errors/transient-errors.ts';
 import { done, failToConnect, notYet, ScriptedStep, type Script } from '../scripted-step.ts';
 
 const oneMinute = { config: { deadlines: { maintenance: 1 } }, pollMs: 30_000 };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeServiceTarget, saveRunRequest } from '../../../src/engine/lifecycle/run-request.ts';
+import { decodeServiceTarget, saveRunRequest } from '../../../src/engine/service-options/run-request.ts';
 import { applyTargets } from '../../../src/engine/targets/limit-runtime.ts';
 import { resolveTargets, type TargetCandidates } from '../../../src/engine/targets/resolve-targets.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import { selectTargets } from '../../../src/stages/os-patching/select-targets.ts';
+import { selectTargets } from '../../../src/stages/os-patching/selection/select-targets.ts';
 import { config, guest } from '../../builders/cluster.ts';
 import { EngineHarness } from '../harness.ts';
 import { assertProperty } from '../../support/property.ts';

@@ -1,7 +1,7 @@
 /** A guest that works, and an earlier run that has recorded its baseline and then failed. */
 import assert from 'node:assert/strict';
-import { getHostShell } from '../../../src/engine/run-context.ts';
-import { observeBaseline } from '../../../src/stages/os-patching/verification/observe-machine.ts';
+import { getHostShell } from '../../../src/engine/context/run-context.ts';
+import { observeBaseline } from '../../../src/stages/os-patching/health/observe-machine.ts';
 import { BackupTurn, buildTurnEvents, title } from '../../stages/os-patching/backup/backup-turn.ts';
 
 export async function createGuestWithBaseline() {

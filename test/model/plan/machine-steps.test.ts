@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isStepOfKind } from '../../../src/engine/machines/turn-progress.ts';
-import { getSiblingStepId } from '../../../src/engine/steps/step-ids.ts';
+import { isStepOfKind } from '../../../src/engine/turns/turn-progress.ts';
+import { getSiblingStepId } from '../../../src/engine/turns/step-ids.ts';
 import { describeStep } from '../../../src/model/plan/step-descriptions.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { packageUpgradeStepNames } from '../../../src/model/packages/package-manager.ts';

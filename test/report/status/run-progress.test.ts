@@ -7,7 +7,7 @@ import { buildMachineStatusRows } from '../../../src/report/status/machine-rows.
 import { formatCurrentRunActivity } from '../../../src/report/status/progress.ts';
 import { formatPauseTitle, getMachineResult } from '../../../src/report/status/results.ts';
 import { formatSystemdStatusLine } from '../../../src/report/status/status.ts';
-import { listDueRestartReasons } from '../../../src/stages/os-patching/restart-reasons.ts';
+import { listDueRestartReasons } from '../../../src/stages/os-patching/restart-need/restart-reasons.ts';
 import { at, began, plan, step, toRunState, track, untilReboot, type TimedEvent } from '../run-fixtures.ts';
 
 const start = (seconds: number, id: string): TimedEvent => [seconds, { type: 'step.started', step: id, why: '', remembered: {} }];

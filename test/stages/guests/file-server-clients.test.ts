@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
+import type { MachineStepHandler } from '../../../src/engine/context/step-handler.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from '../../../src/stages/guests/file-server-clients.ts';
 import { GuestTurn, handlers } from '../os-patching/guest-turn.ts';

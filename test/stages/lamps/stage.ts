@@ -1,8 +1,8 @@
 /** This is a minimal stage for tests: each lamp gets a new bulb in a single step. */
 import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
-import { createMachineStep, type MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
-import { runOrReturnSkipReason } from '../../../src/engine/steps/failures.ts';
-import type { PlannedMachine, MachinePatchStage } from '../../../src/engine/runtime.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../src/engine/context/step-handler.ts';
+import { runOrReturnSkipReason } from '../../../src/engine/errors/failures.ts';
+import type { PlannedMachine, MachinePatchStage } from '../../../src/engine/context/runtime.ts';
 import type { MachineStageName, MachineStepName } from '../../../src/model/plan/machine-steps.ts';
 
 /** These are the stage's machines. A broken lamp never lights, and the other faulty ones throw unexpected errors. */

@@ -1,5 +1,5 @@
 /** Calls the step handlers of one guest's turn directly, on a simulated cluster. */
-import { createMachineStep, type StepProbeResult } from '../../../src/engine/steps/step-handler.ts';
+import { createMachineStep, type StepProbeResult } from '../../../src/engine/context/step-handler.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../../src/model/run/event.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { suggestGuestAccessFix } from '../../../src/stages/os-patching/guest-access-advice.ts';
-import { listMachineRestartReasons, planMachinePatching } from '../../../src/stages/os-patching/plan-machine.ts';
-import { filterPackagesNeedingRestart } from '../../../src/stages/os-patching/restart-reasons.ts';
+import { suggestGuestAccessFix } from '../../../src/stages/os-patching/inspection/guest-access-advice.ts';
+import { listMachineRestartReasons, planMachinePatching } from '../../../src/stages/os-patching/plan/plan-machine.ts';
+import { filterPackagesNeedingRestart } from '../../../src/stages/os-patching/restart-need/restart-reasons.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders/cluster.ts';
-import { creditRestartByNodes } from '../../../src/engine/machines/before-nodes.ts';
+import { creditRestartByNodes } from '../../../src/engine/planning/before-nodes.ts';
 import type { NodePlan } from '../../../src/model/plan/plan.ts';
 
 test('restarts only for packages that need it, and never restarts a container for a kernel', () => {

@@ -5,7 +5,7 @@ import {
   decideSnapshotLeftovers,
   type SnapshotLeftoverFacts,
   type SnapshotLeftovers,
-} from '../../../src/stages/os-patching/rollback/snapshot-leftovers.ts';
+} from '../../../src/stages/os-patching/snapshot-repair/snapshot-leftovers.ts';
 
 const name = 'proxroll-20261226-1421-f30e';
 const halfMade = [{ name, state: 'prepare' }];

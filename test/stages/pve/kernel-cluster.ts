@@ -11,7 +11,7 @@ import { World } from '../../../sim/world/world.ts';
 import { discoverClusterAndBuildPlan } from '../../../src/cli/actions/plan-cluster.ts';
 import type { PlanResult } from '../../../src/cli/interfaces.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import type { Runtime } from '../../../src/engine/runtime.ts';
+import type { Runtime } from '../../../src/engine/context/runtime.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 
 export const dayMs = 86_400_000;

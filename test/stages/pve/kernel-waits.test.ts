@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeSpec } from '../../../sim/world/spec.ts';
-import { saveApproval } from '../../../src/engine/planning/approval.ts';
-import { withKernelPolicy } from '../../../src/engine/planning/kernel-policy.ts';
-import { savePlanByDigest } from '../../../src/engine/planning/saved-plans.ts';
+import { saveApproval } from '../../../src/engine/approval/approval.ts';
+import { withKernelPolicy } from '../../../src/engine/approval/kernel-policy.ts';
+import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
 import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';

@@ -5,8 +5,8 @@ import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { CertificateTargetError, type CertificateTarget } from '../targets/target.ts';
 import { openCertificateTarget } from '../served-certificates.ts';
 

@@ -4,10 +4,10 @@
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { parseCertificateChain } from '../x509.ts';
 import { getInstalledCertificate, fetchServedCertificates, listServedCertificateMismatches } from '../served-certificates.ts';
@@ -102,7 +102,7 @@ export const deleteUnusedKeysHandler = defineCertificateStep(
   },
 );
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** Maps a step ID to the time at which that step last reloaded its server. */
     lastCertificateReloadMs?: Map<string, number>;

@@ -7,7 +7,7 @@ import {
   daemonReloadCommand,
   replaceFileOnHost,
 } from '../clients/exporter-service.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { getExporterFilesToWrite, exporterRunsWithConfiguredFlags } from '../exporter-state.ts';
 import { assertExporterPortFree } from './install.ts';

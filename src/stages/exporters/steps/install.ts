@@ -1,6 +1,6 @@
 /** Installs an exporter's package without the packages that it recommends. apt runs as a systemd unit, so it survives a lost connection. */
 import { aptInstallArgv, aptUpdateArgv } from '../../../clients/apt/apt-get.ts';
-import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
+import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import {
   wasDpkgBusyDuringAudit,
   formatDpkgAudit,
@@ -17,8 +17,8 @@ import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { removeDpkgRepairUnit, checkDpkgRepairJob, startDpkgRepair } from '../../debian/dpkg-repair.ts';

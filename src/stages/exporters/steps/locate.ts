@@ -1,9 +1,9 @@
 /** Finds the machine on which an exporter step runs. For these steps, `step.node` holds the exporter's title instead of a machine name. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ExporterRef, MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
+import { refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
 import { readExporterState, type ExporterState } from '../exporter-state.ts';
 
 export interface ExporterWithHostShell {

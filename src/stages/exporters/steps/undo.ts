@@ -10,10 +10,10 @@ import {
 } from '../clients/exporter-service.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import type { MachineUndoPlan } from '../../../engine/runtime.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
+import type { MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { exporterRunsWithConfiguredFlags, type ExporterState } from '../exporter-state.ts';
 import { describeExporterTimeout } from './verify.ts';

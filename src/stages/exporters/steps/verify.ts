@@ -4,9 +4,9 @@ import { unitLogQuery } from '../../../clients/linux/systemd.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult, MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { getPrometheusConfig } from '../../../config/sections/exporters.ts';
 import { findExporterProblem, type ExporterState } from '../exporter-state.ts';
 import {
@@ -24,7 +24,7 @@ const giveUpAfterMs = 60_000;
 /** The exporter has to keep working for this long, because a service may crash right after it starts. */
 const stableForMs = 5_000;
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** Stores each verification step's latest result, and the time at which that result first appeared, by step ID. */
     exporterObservations?: Map<string, { readonly what: string; readonly sinceMs: number }>;

@@ -2,7 +2,7 @@
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { chooseBackupStorage } from '../../../gates/backups/backups.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -11,9 +11,9 @@ import type { PlannedBackup } from '../../../model/plan/step.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { planBackup } from '../../os-patching/backup/plan-backup.ts';
 import { fuseMountsQuery } from '../../os-patching/clients/container-mounts.ts';
-import { guestToMachine } from '../../os-patching/machine.ts';
-import { findSnapshotSpaceShortage } from '../../os-patching/pools/snapshot-space.ts';
-import { findSnapshotObstacle } from '../../os-patching/rollback/snapshot-support.ts';
+import { guestToMachine } from '../../os-patching/machine/machine.ts';
+import { findSnapshotSpaceShortage } from '../../os-patching/storage/snapshot-space.ts';
+import { findSnapshotObstacle } from '../../os-patching/snapshots/snapshot-support.ts';
 import { tryQueries } from '../../pve/discovery/try-read.ts';
 import { containerFeaturesQuery } from '../clients/container-features.ts';
 

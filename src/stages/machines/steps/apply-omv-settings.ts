@@ -6,10 +6,10 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { openMediaVaultApplyUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
-import { getListRecordedBeforePatching, defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { getListRecordedBeforePatching, defineMachineStep } from '../../os-patching/machine/define-step.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
 
 interface PendingModules {

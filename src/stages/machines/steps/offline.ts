@@ -5,14 +5,14 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
-import { isTransientError, StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
+import { isTransientError, StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
+import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
 import { getStorageServerDriver } from '../server-drivers.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
-import { readGuestsStoredOnMachine } from '../../os-patching/steps/dependencies.ts';
+import { readGuestsStoredOnMachine } from '../../os-patching/dependencies/dependencies.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 

@@ -4,15 +4,15 @@
  */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { defaultMaxPollMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/steps/define-step.ts';
+import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { defaultMaxPollMs, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
+import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
 
@@ -21,7 +21,7 @@ const pollMs = 5000;
 const noticeAfterMs = 15_000;
 const idleOnceMessage = 'the server is idle; waiting a minute to confirm that it stays idle';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
     firstIdleObservations?: Map<string, StorageServerActivity & { readonly atMs: number }>;

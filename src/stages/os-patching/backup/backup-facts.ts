@@ -1,13 +1,13 @@
 /** Reads what the storage says about a guest's backup, and words the messages about it. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { waitUntil } from '../../../engine/steps/wait.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { waitUntil } from '../../../engine/waiting/wait.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep, PlannedBackup } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
-import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 
 export function getPlannedBackup({ id, backup }: MachineStep): PlannedBackup {
   if (backup === undefined) throw new Error(`step ${id} has no backup`);

@@ -5,21 +5,21 @@ import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts'
 import { didCommandFailBeforeTouchingGuest, guestUnlockCommand } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { confirmStepNotHalted } from '../../../engine/safety/step-permission.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { confirmStepNotHalted } from '../../../engine/disruptions/step-permission.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { hasLostRaceForNode } from '../clients/vzdump.ts';
-import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../rollback/snapshot-repair.ts';
-import { formatDeleteSnapshotCommand } from '../rollback/snapshot-steps.ts';
-import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../steps/define-step.ts';
-import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../steps/guest-jobs.ts';
+import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
+import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
+import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../machine/define-step.ts';
+import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../guest-tasks/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */

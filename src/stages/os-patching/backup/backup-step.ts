@@ -10,17 +10,17 @@ import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts'
 import { backupUnitName } from '../../../clients/linux/unit-names.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { GuestSkippedError } from '../../../engine/machines/skipped-turns.ts';
-import { listTurnSteps } from '../../../engine/machines/turn-progress.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { listTurnSteps } from '../../../engine/turns/turn-progress.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import {
   StepNotStartedError,
   UnreadableStateError,
   unwrapQueryResultOrThrow,
   wrapQueryErrorAsStepNotStarted,
-} from '../../../engine/steps/transient-errors.ts';
+} from '../../../engine/errors/transient-errors.ts';
 import {
   chooseBackupMode,
   findBackupSpaceShortage,
@@ -40,14 +40,14 @@ import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
 import { findBackupFailureCause, findOwningRun, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
-import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
-import { readDependenciesDisruptedByOutage } from '../steps/dependencies.ts';
-import { getStepStartMs } from '../steps/guest-jobs.ts';
+import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
+import { readDependenciesDisruptedByOutage } from '../dependencies/dependencies.ts';
+import { getStepStartMs } from '../guest-tasks/guest-jobs.ts';
 import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { deleteUnusedBackups, makeRoomForBackup } from './earlier-backups.ts';
 import { isBackupSnapshotRefused } from './plan-backup.ts';
-import { readTrackedJobs } from '../../../engine/safety/backup-job-gate.ts';
+import { readTrackedJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
 
 export const backUpGuestHandler = defineMachineStep(
   // One limit is for another backup on the node, and one for this backup.

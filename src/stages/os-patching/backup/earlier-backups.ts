@@ -1,23 +1,23 @@
 /** Deletes a guest's surplus backups during its turn, so that the next backup has their space and their place among the protected ones. */
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
 import { findProtectionShortage } from '../../../gates/backups/guest-backup.ts';
-import { findCopyPileUp } from '../../../gates/guest-copies.ts';
+import { findCopyPileUp } from '../retention/surplus-copies.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { CopyTracker } from '../copies/copy-tracker.ts';
-import { deleteOwnBackup } from '../copies/own-backups.ts';
-import { pruneCopies } from '../copies/prune-copies.ts';
+import { CopyTracker } from '../retention/copy-tracker.ts';
+import { deleteOwnBackup } from '../retention/own-backups.ts';
+import { pruneCopies } from '../retention/prune-copies.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
-import { defineMachineStep, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
+import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { getPlannedBackup, listGuestBackups } from './backup-facts.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     finishedBackupCleanUps?: Set<StepId>;
   }

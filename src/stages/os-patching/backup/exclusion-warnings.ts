@@ -3,7 +3,7 @@
  * refusal would end all patching for somebody who merely excludes a cache or a media disk.
  */
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { listVolumesLeftOut } from '../../../gates/backups/guest-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Plan } from '../../../model/plan/plan.ts';

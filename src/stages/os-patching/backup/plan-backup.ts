@@ -1,7 +1,7 @@
 /** Plans a guest's backup, or keeps the guest out of the plan if its storage cannot take one. */
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import {
   findBackupSpaceShortage,
@@ -21,8 +21,8 @@ import { knownValue, valueOrDefault, type QueryResult } from '../../../model/que
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { excludedPathsQuery, findOwningRun } from '../clients/vzdump.ts';
-import { findThinSnapshotRefusal } from '../pools/snapshot-space.ts';
-import type { MachineToPatch } from '../machine.ts';
+import { findThinSnapshotRefusal } from '../storage/snapshot-space.ts';
+import type { MachineToPatch } from '../machine/machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 

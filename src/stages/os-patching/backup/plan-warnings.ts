@@ -1,9 +1,9 @@
 /** Warns if a plan's backups may not fit or be incomplete, or if earlier copies are in their way. */
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/backups/guest-backup.ts';
-import { findCopyPileUp } from '../../../gates/guest-copies.ts';
+import { findCopyPileUp } from '../retention/surplus-copies.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { Plan } from '../../../model/plan/plan.ts';

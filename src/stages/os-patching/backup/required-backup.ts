@@ -5,7 +5,7 @@ import { createBackupChecker, formatBackupAdvice } from '../../../gates/backups/
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { SkippedMachine, SkipReason } from '../../../model/plan/plan.ts';
 import { formatDuration } from '../../../model/text/format.ts';
-import type { MachinePatchSelection, MachineToPatch } from '../machine.ts';
+import type { MachinePatchSelection, MachineToPatch } from '../machine/machine.ts';
 
 /** A guest with the setting `backup` stays selected, because only its plan shows whether it gets a backup. */
 export function skipGuestsWithoutBackup(

@@ -1,9 +1,9 @@
 /** Says how to get a failed guest's old state back. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
-import { judgeTurn } from '../../../engine/records/turn-result.ts';
+import { judgeTurn } from '../../../engine/outcome/turn-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatShortList, formatUtcMinute } from '../../../model/text/format.ts';

@@ -1,10 +1,10 @@
 /** Builds the driver of a package manager without pins from its commands. */
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import type { PartialStepResult } from '../../../model/run/event.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { PackageManagerDriver } from './driver.ts';
 import { createNonAptRefreshHandler, createNonAptUpgradeHandler } from './solver-steps.ts';

@@ -15,10 +15,10 @@ import {
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
+import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
 import { prepareInstallation, reportRejectedInstalls } from '../../debian/rejected-installs.ts';
 import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import { runQuery } from '../../../clients/core/query.ts';

@@ -3,11 +3,11 @@
  * so it has not run since, and the rollback discards nothing more.
  */
 import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
-import { readRun } from '../../../engine/journal/stored-runs.ts';
-import { isPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
+import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { isPauseOrCancelRequested } from '../../../engine/requests/control-requests.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -15,11 +15,11 @@ import { formatRollbackCompletion, listRemovedDisks, type TemporaryChange } from
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { isProxrollSnapshot, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
-import { finishGuestJob } from '../copies/own-snapshots.ts';
-import { getNodeHoldSkipReason } from '../node-hold.ts';
-import { listGuestStorages } from '../pools/read-pools.ts';
-import { listMissingChainImages, listMissingDisks, recreateDisks } from './missing-disks.ts';
-import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
+import { finishGuestJob } from '../retention/own-snapshots.ts';
+import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
+import { listGuestStorages } from '../storage/read-pools.ts';
+import { listMissingChainImages, listMissingDisks, recreateDisks } from '../storage/missing-disks.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 
 /** Covers the guests that the run has selected, and has skipped because they are stopped. */
 export async function completeEarlierRollbacks(context: RunContext): Promise<void> {

@@ -6,25 +6,25 @@
  * guest where it is. Source: `manage` in PVE::HA::Manager, and `vm_is_ha_managed` in PVE::HA::Config.
  */
 import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import {
   createMachineStep,
   createPauseOnTimeoutHandler,
   type MachineStepHandler,
   type StepProbeResult,
-} from '../../../engine/steps/step-handler.ts';
-import { StepNotStartedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { waitForDuration } from '../../../engine/steps/wait.ts';
+} from '../../../engine/context/step-handler.ts';
+import { StepNotStartedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
+import { waitForDuration } from '../../../engine/waiting/wait.ts';
 import { formatClearHaErrorHint, getHaServiceId } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { defineMachineStep } from '../steps/define-step.ts';
+import { defineMachineStep } from '../machine/define-step.ts';
 import { assertRollbackAllowed, createRollbackRefusal } from './rollback-facts.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { isGuestUnderHa } from './snapshot-steps.ts';
+import { isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
 
 interface HaService {
   readonly sid: string;
@@ -162,7 +162,7 @@ function isRollbackUnfinished({ guest }: MachineStep, context: RunContext): bool
   return guest !== undefined && findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     nodeSilentSinceMsByGuest?: Map<string, number>;
   }

@@ -1,15 +1,15 @@
 /** Says what the administrator must do before `qm rollback` or `pct rollback` can work, and can end. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
 import type { RollbackStorageVerdict } from '../../../gates/rollback/rollback-storage.ts';
 import { hasExternalSnapshots, listRollbackBlockers } from '../../../gates/rollback/zfs-rollback.ts';
 import { formatZfsSnapshot, isZfsSnapshotNamed, type ZfsSnapshot } from '../../../model/guests/zfs-snapshot.ts';
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { formatDeleteSnapshotCommand } from './snapshot-steps.ts';
-import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
-import { readZfsSnapshotsWithHolds } from './zfs-volumes.ts';
+import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
+import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 export interface ManualRollbackFacts {

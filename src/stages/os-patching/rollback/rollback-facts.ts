@@ -1,6 +1,6 @@
 /** Reads from the run's journal the facts that decide whether a guest may be rolled back, and turns a refused rollback into a message. */
-import { isRolledBackToSnapshot } from '../../../engine/machines/turn-progress.ts';
-import { getPlannedSettings } from '../../../engine/machines/planned-settings.ts';
+import { isRolledBackToSnapshot } from '../../../engine/turns/turn-progress.ts';
+import { getPlannedSettings } from '../../../engine/context/planned-settings.ts';
 import {
   decideRollback,
   maxAutoRollbackSnapshotAgeMs,
@@ -14,17 +14,17 @@ import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
 import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import { measureAge, type Age } from '../../../model/time/age.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { getRestartStatus } from '../../../engine/journal/machine-changes.ts';
+import { getRestartStatus } from '../../../engine/turns/machine-changes.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { findGuestChange, findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { getRunSnapshotName, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
-import { getConfiguredServiceChecks } from '../verification/service-probes.ts';
+import { getConfiguredServiceChecks } from '../health/service-probes.ts';
 import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
-import { getListRecordedBeforePatching, getShellOnNodeHostingGuest } from '../steps/define-step.ts';
-import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from './snapshot-steps.ts';
-import { findLastLockWait } from '../steps/guest-lock.ts';
+import { getListRecordedBeforePatching, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
+import { formatDeleteSnapshotCommand, isGuestUnderHa, getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
+import { findLastLockWait } from '../guest-tasks/guest-lock.ts';
 import {
   describeLostSnapshots,
   listRollbackPreconditions,

@@ -1,14 +1,14 @@
 /** Finds out whether a rollback can end, and whether an outage makes it pointless, while the guest is still running. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
-import { withGuestLockAndSync } from '../steps/guest-lock.ts';
-import { findSilentFileServer } from '../verification/file-servers.ts';
+import { withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
+import { findSilentFileServer } from '../health/file-servers.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
-import { getRollbackSnapshotName } from './snapshot-steps.ts';
-import { assessRollbackOnStorages, readGuestWithStorages } from './storage-readiness.ts';
+import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
+import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 
 /** A guest that is shut down later than this before its snapshot becomes too old would probably be stopped for nothing. */
 const shutdownMarginMs = 2 * 60_000;

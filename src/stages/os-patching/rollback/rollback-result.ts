@@ -1,20 +1,20 @@
 /** A rollback is an experiment: damage that remains without the update was not caused by it. */
-import { isRolledBackToSnapshot, isStepOfKind } from '../../../engine/machines/turn-progress.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
+import { isRolledBackToSnapshot, isStepOfKind } from '../../../engine/turns/turn-progress.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { isDamageUnchanged } from '../../../gates/rollback/rollback.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PauseCode } from '../../../model/run/pause.ts';
-import { getVerificationProgress } from '../verification/progress.ts';
+import { getVerificationProgress } from '../verdict/progress.ts';
 import { rejectVersionsOfFailedUpgrade } from './reject-versions.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import type { FailureConclusion } from '../../../engine/runtime.ts';
+import type { FailureConclusion } from '../../../engine/context/runtime.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
 import { describeDiscardedWrites } from './rollback-facts.ts';
-import { findDoubt } from '../../../engine/machines/remaining-work.ts';
+import { findDoubt } from '../../../engine/turns/remaining-work.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
+import { getGuestsLackingSnapshotSpace } from '../snapshots/snapshot-shortage.ts';
 import { toRemark } from '../../../model/run/cause.ts';
 
 const guestIsDown: readonly string[] = ['the guest does not start or answer'];

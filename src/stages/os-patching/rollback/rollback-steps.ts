@@ -6,33 +6,38 @@ import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback/rollback.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import {
   createMachineStep,
   createPauseOnTimeoutHandler,
   formatInTime,
   type MachineStepHandler,
-} from '../../../engine/steps/step-handler.ts';
-import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
+} from '../../../engine/context/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { saveGuestLogs } from './save-logs.ts';
-import type { MachineFailure, MachineUndoPlan } from '../../../engine/runtime.ts';
+import type { MachineFailure, MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
-import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../steps/guest-jobs.ts';
+import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../guest-tasks/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed, describeDiscardedWrites } from './rollback-facts.ts';
-import { getRollbackSnapshotName, isGuestUnderHa } from './snapshot-steps.ts';
-import { closeRefusedRollback, getRollbackProgress, recordUnfinishedRollback, recoverUnfinishedRollback } from './snapshot-repair.ts';
+import { getRollbackSnapshotName, isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
+import {
+  closeRefusedRollback,
+  getRollbackProgress,
+  recordUnfinishedRollback,
+  recoverUnfinishedRollback,
+} from '../snapshot-repair/snapshot-repair.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { evaluate } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
-import { defineMachineStep } from '../steps/define-step.ts';
+import { defineMachineStep } from '../machine/define-step.ts';
 import { hasStartedSince } from '../../pve/guest-decisions/open-shutdown.ts';
 import { beginRound, createSession } from '../../pve/migration/session.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
 import { listObservedDamage } from './rollback-result.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
-import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
-import { retryAfterLockRefusal } from '../steps/guest-lock.ts';
+import { retryAfterLockRefusal } from '../guest-tasks/guest-lock.ts';
 import { packageUpgradeStepNames } from '../../../model/packages/package-manager.ts';
 import type { MachineStepName } from '../../../model/plan/machine-steps.ts';
 

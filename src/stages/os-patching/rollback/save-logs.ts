@@ -4,15 +4,15 @@ import { optionalQuery, runQueries, runQueryList } from '../../../clients/core/q
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { serviceLogQuery, syslogTailQuery } from '../clients/startup.ts';
 import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
-import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { buildMachineLogFileName } from '../../debian/systemd-job.ts';
-import { getRecordedLists, type MachineHealthBaseline } from '../verification/recorded-baseline.ts';
-import { compareHealth } from '../verification/compare-health.ts';
-import { observeMachine } from '../verification/observe-machine.ts';
+import { getRecordedLists, type MachineHealthBaseline } from '../health/recorded-baseline.ts';
+import { compareHealth } from '../health/compare-health.ts';
+import { observeMachine } from '../health/observe-machine.ts';
 
 const maxUnits = 20;
 

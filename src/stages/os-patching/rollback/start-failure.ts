@@ -5,10 +5,10 @@ import { isStartFailureCausedByUpgrade } from '../../../gates/rollback/rollback.
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
-import { getShellOnNodeHostingGuest } from '../steps/define-step.ts';
-import { waitForDuration } from '../../../engine/steps/wait.ts';
+import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
+import { waitForDuration } from '../../../engine/waiting/wait.ts';
 
 /** The published state of a storage can be this old, because nodes update it only every ten seconds. */
 const storageStatusLagMs = 15_000;

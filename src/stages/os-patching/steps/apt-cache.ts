@@ -8,18 +8,18 @@ import { runQueries, runQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { packageDiskSpaceQuery } from '../../../clients/linux/os-facts.ts';
 import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
-import { isStepOfKind, listTurnSteps } from '../../../engine/machines/turn-progress.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { isStepOfKind, listTurnSteps } from '../../../engine/turns/turn-progress.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { findActiveHold } from '../../../model/cluster/hold.ts';
 import { allowsDeletingDownloads } from '../../../model/packages/archive-retention.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { combineQueryResults } from '../../../model/query-result.ts';
-import { findFullFileSystem } from '../disk-space.ts';
-import { findNodeHoldForStep } from '../node-hold.ts';
-import { explainReplacedGuest } from '../replaced-guest.ts';
-import { defineMachineStep, refreshMachineConnectionTarget } from './define-step.ts';
+import { findFullFileSystem } from '../inspection/disk-space.ts';
+import { findNodeHoldForStep } from '../machine/node-hold.ts';
+import { explainReplacedGuest } from '../machine/replaced-guest.ts';
+import { defineMachineStep, refreshMachineConnectionTarget } from '../machine/define-step.ts';
 
 export async function deleteMachineDownloads(machine: string, context: RunContext): Promise<void> {
   const step = listTurnSteps(machine, context.state()).find((candidate) => isStepOfKind(candidate, 'fetch'));

@@ -9,8 +9,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
@@ -26,7 +26,7 @@ import {
   setGuestAgentOption,
   buildEnabledGuestAgentOption,
 } from '../clients/guest-agent.ts';
-import { getShellOnNodeHostingGuest, defineMachineStep } from './define-step.ts';
+import { getShellOnNodeHostingGuest, defineMachineStep } from '../machine/define-step.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {

@@ -5,19 +5,19 @@
  * container, counts the lock as a failed start, and may relocate it. Source: PVE::API2::LXC::Status, and `exec_resource_agent` in
  * PVE::HA::LRM. An ignored container has no failover, so it is handed back as soon as an attempt is over.
  */
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { StepNotStartedError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
+import { revertTemporaryChanges } from '../../../engine/steps/revert-changes.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { StepNotStartedError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { findGuestChange } from '../../pve/guest-decisions/guest-state.ts';
 import { findIgnoredChange, probeHaRelease, requestHaRelease, withHaFailover } from '../rollback/ha-steps.ts';
-import { isGuestUnderHa } from '../rollback/snapshot-steps.ts';
+import { isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
 
 /** A resumed run has read the cluster while HA ignored the container, so only the journal shows that its restart began under HA. */
 export function isHaContainer(step: MachineStep, context: RunContext): boolean {

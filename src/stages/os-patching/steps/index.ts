@@ -1,28 +1,28 @@
 /** Collects the step handlers for guests and other machines. Each handler is keyed by the last part of its step ID, such as `upgrade`. */
-import type { MachineStepHandler, MachineStepHandlers } from '../../../engine/steps/step-handler.ts';
+import type { MachineStepHandler, MachineStepHandlers } from '../../../engine/context/step-handler.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
-import { createHealthComparisonStepHandlers } from '../verification/baseline.ts';
-import type { StageSpecificHealthChecks } from '../verification/read-baseline.ts';
-import { withPoolCheck } from '../pools/pool-check.ts';
+import { createHealthComparisonStepHandlers } from './verify.ts';
+import type { StageSpecificHealthChecks } from '../health/read-baseline.ts';
+import { withPoolCheck } from '../storage/pool-check.ts';
 import { restartMachineHandler } from './restart.ts';
 import { runUpdateCommandHandler } from './update-command.ts';
-import { deleteSnapshotHandler, takeSnapshotHandler } from '../rollback/snapshot-steps.ts';
+import { deleteSnapshotHandler, takeSnapshotHandler } from '../snapshots/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
 import { backUpGuestHandler } from '../backup/backup-step.ts';
 import { deleteEarlierBackupsHandler } from '../backup/earlier-backups.ts';
 import { withPartialUpgradeResult } from './partial-upgrade.ts';
-import { withGuestLock, withGuestLockAndSync } from './guest-lock.ts';
+import { withGuestLock, withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
 import { getRollbackTimeLeftMs } from '../rollback/rollback-facts.ts';
 import { handBackToHaHandler, takeOutOfHaHandler, withHaFailover } from '../rollback/ha-steps.ts';
 import { freeSpaceHandler } from './apt-cache.ts';
 import { withHaHandBack } from './ha-restart.ts';
 import { withRollbackReadiness } from '../rollback/rollback-readiness.ts';
-import { maxSyncWaitForDeletionMs } from '../copies/own-snapshots.ts';
-import { getTimeLeftMs } from '../../../engine/safety/time-left.ts';
+import { maxSyncWaitForDeletionMs } from '../retention/own-snapshots.ts';
+import { getTimeLeftMs } from '../../../engine/maintenance-windows/time-left.ts';
 import { mapPackageSteps } from '../../../model/packages/package-manager.ts';
 import { downloadMachinePackagesHandler, cleanUpMachineHandler } from '../package-managers/apt/steps.ts';
 import { packageManagerDrivers } from '../package-managers/index.ts';
-import { defineMachineStep } from './define-step.ts';
+import { defineMachineStep } from '../machine/define-step.ts';
 
 function onMachine(handler: MachineStepHandler): MachineStepHandler {
   return defineMachineStep(handler.traits, handler);

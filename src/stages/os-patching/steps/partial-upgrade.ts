@@ -1,6 +1,6 @@
 /** Lets the upgrade step of a guest or another machine say what it has installed, if the run gives up on it. */
-import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { refreshMachineConnectionTarget } from './define-step.ts';
+import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import type { PackageManagerDriver } from '../package-managers/driver.ts';
 
 export function withPartialUpgradeResult(handler: MachineStepHandler, driver: PackageManagerDriver): MachineStepHandler {

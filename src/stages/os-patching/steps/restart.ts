@@ -6,26 +6,26 @@ import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
-import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
-import { readDependenciesDisruptedByRestart } from './dependencies.ts';
-import { locateStepGuest, getStepStartMs } from './guest-jobs.ts';
-import { readRestartNeed } from '../restart-due.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
+import { getUnresponsiveHostName } from '../../../engine/waiting/unresponsive-hosts.ts';
+import { readDependenciesDisruptedByRestart } from '../dependencies/dependencies.ts';
+import { locateStepGuest, getStepStartMs } from '../guest-tasks/guest-jobs.ts';
+import { readRestartNeed } from '../restart-need/restart-due.ts';
 import {
   getListRecordedBeforePatching,
   defineMachineStep,
   getShellOnNodeHostingGuest,
   refreshMachineConnectionTarget,
-} from './define-step.ts';
+} from '../machine/define-step.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
 import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
 import type { PowerGoal } from '../../pve/guest-decisions/power.ts';
 import { readGuestUptimeS } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
-import { retryAfterLockRefusal, waitForGuestLockInProbe } from './guest-lock.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { retryAfterLockRefusal, waitForGuestLockInProbe } from '../guest-tasks/guest-lock.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { assertHaHasNotGivenUp } from '../rollback/ha-steps.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';

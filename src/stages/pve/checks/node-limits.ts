@@ -3,7 +3,7 @@
  * work, which also shows what that means for the other nodes, such as a missing canary or a migration target that stays too old.
  */
 import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
-import type { PreflightCheckScope } from '../../../engine/runtime.ts';
+import type { PreflightCheckScope } from '../../../engine/context/runtime.ts';
 import { isGuestEnrolled } from '../../../gates/machine-health/health-baseline.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';

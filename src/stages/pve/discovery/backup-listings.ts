@@ -10,7 +10,7 @@ import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { BackupListing, StoredBackup } from '../../../model/guests/backup.ts';
 import { knownValue, unknownValue, valueOrDefault } from '../../../model/query-result.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { storedBackupsQuery } from '../clients/stored-backups.ts';
 import { omitOwnBackupFailures } from './own-backup-failures.ts';
 

@@ -6,7 +6,7 @@ import { backupServerTasksQuery, pbsScheduledJobsQueries } from '../../../client
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import { backupJobsQuery } from '../../../clients/proxmox/pvesh.ts';
 import { runQueries, tryQuery } from '../../../clients/core/query.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/disruption/dependencies.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
@@ -14,8 +14,8 @@ import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { getGuestCommandTarget } from '../../../engine/machines/guest-host.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import { getGuestCommandTarget } from '../../../engine/context/guest-host.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import type { SambaWriter } from '../../../clients/linux/file-shares.ts';
 import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { findLatestBaseline } from '../../../gates/disruption/file-servers.ts';

@@ -10,7 +10,7 @@ import { tryQuery, type Query, type QueryResults } from '../../../clients/core/q
 import { guestVersionsQuery, pmxcfsStartTimeQuery, type VersionedGuest } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { clusterResourceFileQueries } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { guestConfigsQuery, selectedGuestConfigsQuery, type GuestConfigFile } from '../../../clients/proxmox/guests/guest-config.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { tryQueries } from './try-read.ts';
 
@@ -27,7 +27,7 @@ interface GuestConfigCache {
   readonly guests?: readonly VersionedGuest[];
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     guestConfigs?: GuestConfigCache;
   }

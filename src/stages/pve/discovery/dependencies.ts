@@ -19,7 +19,7 @@ import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import {
   isServerRestartedByDrain,

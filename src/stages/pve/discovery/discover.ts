@@ -25,7 +25,7 @@ import { locatePathMounts } from './path-mounts.ts';
 import { buildRouteFacts, readClusterRoutes } from './routes.ts';
 import { locateStorageServers } from './storage-servers.ts';
 import { readThinPools } from './thin-pools.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-guests.ts';
 import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
 import {

@@ -6,10 +6,10 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { findCurrentOrPlannedHold, type HoldStatus } from '../../../model/cluster/hold.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { Host } from '../../../ports/shell.ts';
-import { readClusterHoldFile } from '../../../engine/safety/cluster-hold.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
-import { startTimer } from '../../../engine/steps/background.ts';
+import { readClusterHoldFile } from '../../../engine/holds/cluster-hold.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import { startTimer } from '../../../engine/waiting/background.ts';
 
 /** The timeout is short because `proxroll status` must not hang. */
 const holdTimeoutMs = 5000;

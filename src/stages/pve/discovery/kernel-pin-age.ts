@@ -3,7 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { hostTimeQuery } from '../../../clients/linux/host.ts';
 import { kernelPinTimeQuery } from '../../../clients/linux/kernel.ts';
-import { measureMsSinceFirstSeen } from '../../../engine/first-seen.ts';
+import { measureMsSinceFirstSeen } from '../../../engine/state-files/first-seen.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import type { Ports } from '../../../ports/ports.ts';

@@ -2,8 +2,8 @@
 import { offeredVersionsQuery } from '../../../clients/apt/offered-versions.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
-import { measureMsSinceFirstSeen } from '../../../engine/first-seen.ts';
-import { continueKernelPolicy } from '../../../engine/planning/kernel-policy.ts';
+import { measureMsSinceFirstSeen } from '../../../engine/state-files/first-seen.ts';
+import { continueKernelPolicy } from '../../../engine/approval/kernel-policy.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { decideKernelSeries, findNewKernelSeries, listSeriesPins } from '../../../gates/kernels/kernel-series.ts';
 import { listLeadNodePins, listPartlyWithheldSeries } from '../../../gates/kernels/lead-node.ts';

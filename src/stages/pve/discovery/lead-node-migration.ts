@@ -1,7 +1,7 @@
 /** Moves what releases 0.5.0 and 0.6.0 stored about the lead node, in a file of its own, into the kernel records. */
 import { z } from 'zod';
 import { getKernelBootId } from '../../../clients/linux/host.ts';
-import { readJsonFile } from '../../../engine/json-file.ts';
+import { readJsonFile } from '../../../engine/state-files/json-file.ts';
 import { adoptKernel, listSoakedRecords } from '../../../gates/kernels/kernel-soak.ts';
 import { emptyBaseline, withoutKernelErrors } from '../../../gates/node-health/watched-nodes.ts';
 import { isKernelFault } from '../../../model/cluster/kernel-faults.ts';

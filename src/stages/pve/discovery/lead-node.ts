@@ -2,8 +2,8 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { getKernelBootId } from '../../../clients/linux/host.ts';
 import { getLeadNode } from '../../../config/node-settings.ts';
-import { continueKernelPolicy } from '../../../engine/planning/kernel-policy.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
+import { continueKernelPolicy } from '../../../engine/approval/kernel-policy.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
 import { listSoakedRecords, soakKernel, type LeadNodeBoot } from '../../../gates/kernels/kernel-soak.ts';
 import { hasKernelOrLater, judgeLeadNode, type LeadNodeFacts } from '../../../gates/kernels/lead-node.ts';
 import { isKernelAwaited } from '../../../gates/node-health/watched-nodes.ts';

@@ -11,8 +11,8 @@ import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, type GuestFact
 import { knownValue } from '../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { guestStateQuery } from '../clients/guest-state.ts';
 import { guestAutostartTimeoutS, isAutostartingGuests } from './node-selectors.ts';
 

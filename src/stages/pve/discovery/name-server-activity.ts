@@ -1,8 +1,8 @@
 /** Observes the other name servers before one of them is interrupted: whether they answer, and what is happening to their guests. */
 import { isDnsServerResponding } from '../../../clients/linux/service-check.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import { findNameServerBlocker, type NameServerActivity, type OtherNameServer } from '../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState, type NameServerLocation } from '../../../model/cluster/cluster-state.ts';
@@ -36,7 +36,7 @@ interface NameServerWatch {
   readonly haMoveRequestedAtMs: Map<number, number>;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     nameServerWatch?: NameServerWatch;
   }

@@ -8,8 +8,8 @@ import { failedUnitsQuery, pveServiceStatesQuery } from '../../../clients/linux/
 import { getClusterResourcesWithApiFallback } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { storageStatesQuery } from '../../../clients/proxmox/storage-status.ts';
 import type { Config } from '../../../config/schema.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { findReturnToOlderKernel } from '../../../gates/kernels/failed-kernels.ts';
 import { listCheckedVolumes } from '../../../gates/node-health/disk-areas.ts';
 import { listKernelsUnderWatch } from '../../../gates/node-health/watched-nodes.ts';

@@ -23,7 +23,7 @@ import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryRes
 import { listServersOfStorage, type HaFacts, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Writable } from '../../../model/writable.ts';
 import type { Host, Shell } from '../../../ports/shell.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { readResourceFiles } from './changed-guests.ts';
 import { tryQueries, tryRead } from './try-read.ts';
 

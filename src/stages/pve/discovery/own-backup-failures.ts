@@ -3,12 +3,12 @@
  * neither, so their times are compared with the journals.
  */
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import { listRuns, readRun } from '../../../engine/journal/stored-runs.ts';
+import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import type { BackupAttempt } from '../../../model/guests/backup.ts';
 import { isMachineStep } from '../../../model/plan/step.ts';
-import { isStepOfKind } from '../../../engine/machines/turn-progress.ts';
+import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
 import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import type { StateStore } from '../../../ports/store.ts';
 

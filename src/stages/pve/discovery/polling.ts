@@ -3,9 +3,9 @@
  * megabytes on a large cluster. Asking the cluster file system (pmxcfs) whether any file has changed takes only a few milliseconds.
  */
 import { runQuery } from '../../../clients/core/query.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { getPollIntervalMs } from '../../../engine/steps/wait.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { getPollIntervalMs } from '../../../engine/waiting/wait.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { pmxcfsVersionQuery } from '../clients/tasks.ts';
 
 /**

@@ -6,9 +6,9 @@ import { withPeakMemoryUsage, withVmMemorySetting, type GuestFacts } from '../..
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { pollGuestAndHaState, getClusterSettings } from './observe-guests.ts';
-import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';
 import { listUnreadStorageFacts } from '../../../gates/disruption/dependencies.ts';

@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { vmProcessesQuery } from '../../../clients/linux/processes.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { getNodeOrThrow, type ClusterState, type RunningMachine } from '../../../model/cluster/cluster-state.ts';
 import { hasNewerMachineTypes, isDowngradePending, withPendingPackages } from '../../../model/cluster/node-versions.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';

@@ -2,10 +2,10 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { legacySambaWritersQuery, sambaWritersQuery, type SambaWriter } from '../../../clients/linux/file-shares.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The monotonic time until which the writers are waited for, by the purpose and the guest's title. */
     writerDeadlinesMs?: Map<string, number>;

@@ -3,7 +3,7 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import { isPortAnswering } from '../../../clients/linux/service-check.ts';
 import { maxShareServers } from '../../../clients/linux/share-mounts.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isIpAddress } from '../../../gates/disruption/dependencies.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ShareServer } from '../../../model/run/health.ts';

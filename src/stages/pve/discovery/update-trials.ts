@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { clearFailuresOfRunningGuests } from '../../../gates/canaries/guest-failures.ts';
-import { createWaitContext, waitUntil } from '../../../engine/steps/wait.ts';
+import { createWaitContext, waitUntil } from '../../../engine/waiting/wait.ts';
 import { cephDaemonTypes } from '../../../model/cluster/ceph.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { redundancySystems } from '../../../model/cluster/storage-redundancy.ts';

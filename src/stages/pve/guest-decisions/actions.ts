@@ -1,6 +1,6 @@
 /** Defines what a decision about guests can ask for. `migration/perform.ts` carries it out. */
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getGuestUid, type GuestFacts } from '../../../model/guests/guest.ts';

@@ -1,6 +1,6 @@
 /** Decides how a running guest leaves its node, and for which target. Its home is journaled first, so that any process can bring it back. */
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
-import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
+import { createUnsafeRebootPause } from '../../../engine/disruptions/disruption-gate.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../gates/disruption/dependencies.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { suggestReleasingHold } from '../placement/held-nodes.ts';

@@ -1,5 +1,5 @@
 /** Winds a drain down because the run has to pause or was cancelled. No further guest leaves, and operations in progress finish. */
-import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
+import { CancelRequestedError, createUserRequestedPauseError } from '../../../engine/requests/control-requests.ts';
 import { mayBeNameServer } from '../../../gates/disruption/name-servers.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';

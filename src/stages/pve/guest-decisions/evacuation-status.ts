@@ -1,6 +1,6 @@
 /** Determines what still keeps a node from being drained. */
 import { listActiveGuestMoves, listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import {
   getStorageDependencyDepth,
   guestToMachineIdentity,

@@ -1,8 +1,8 @@
 /** Watches the HA manager move guests off a node in maintenance. */
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { createUnsafeRebootPause } from '../../../engine/disruptions/disruption-gate.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../model/plan/step.ts';

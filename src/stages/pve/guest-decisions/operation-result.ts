@@ -6,8 +6,8 @@ import {
   type GuestStatusOnNode,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';

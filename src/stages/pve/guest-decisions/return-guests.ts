@@ -1,7 +1,7 @@
 /** The goal `home`: decides which guest is moved back or started next. A guest that cannot return is reported and left where it is. */
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
-import { createUserRequestedPauseError } from '../../../engine/lifecycle/control-requests.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { createUserRequestedPauseError } from '../../../engine/requests/control-requests.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';

@@ -1,6 +1,6 @@
 /** Decides which running guests do not return for now, because their node is broken or the window has closed. No guest stays down because of that. */
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../engine/maintenance-windows/time-left.ts';
 import { mayBeDamaged } from '../../../gates/node-health/node-damage.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
@@ -11,7 +11,7 @@ import { findNextOfflineMovePhase } from './offline-move.ts';
 import { describeBlockingFailures, listBlockingFailures } from './return-failures.ts';
 import type { AwayGuest } from './return-review.ts';
 import { isBlockedFor, isUp, type Situation } from './situation.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 export interface NodeHold {
   readonly node: string;

@@ -1,6 +1,6 @@
 /** Reports the guests that a return could not move back or start, and decides whether the step is done. */
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MoveGuestsBackStep } from '../../../model/plan/step.ts';

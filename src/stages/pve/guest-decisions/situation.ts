@@ -2,8 +2,8 @@
 import type { GuestCommandFailureKind, GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { type ClusterTask, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
 import { listActiveGuestMoves, listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
-import type { ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
-import type { Obstacle } from '../../../engine/safety/obstacles.ts';
+import type { ControlRequest } from '../../../engine/requests/control-requests.ts';
+import type { Obstacle } from '../../../engine/disruptions/obstacles.ts';
 import type { MachineDowntimeVerdict } from '../../../gates/disruption/disruption.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

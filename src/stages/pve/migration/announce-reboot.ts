@@ -3,7 +3,7 @@
  * cannot tell which. Messages are queued in memory, so those that wait for such a guest are lost when proxroll's own node reboots.
  */
 import { findUpcomingReboot } from '../../../engine/journal/run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';

@@ -1,5 +1,5 @@
 /** Checks ahead of a drain whether its first guests can migrate, so that the drain starts without delay. */
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { listPendingMovesToFreeCapacity } from '../guest-decisions/reserved-capacity.ts';

@@ -3,9 +3,9 @@
  * minutes or more, when the next node may be down. Source: `job_status` in PVE::ReplicationState.
  */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getHostShell, type RunContext, getLocalShell } from '../../../engine/run-context.ts';
-import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { getHostShell, type RunContext, getLocalShell } from '../../../engine/context/run-context.ts';
+import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
 import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-config.ts';

@@ -2,9 +2,9 @@
  * Holds HA maintenance back for replicated guests. The HA manager knows nothing of replication: it stops a container that a running sync
  * keeps from moving, and after a failed move it may copy a guest's disks to any node.
  */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { StepNotAllowedError } from '../../../engine/errors/transient-errors.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isGuestReplicated } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, getGuestPolicy } from '../../../model/guests/evacuation-method.ts';

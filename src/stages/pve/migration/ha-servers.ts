@@ -4,10 +4,10 @@
  * the return step chooses the moment, once the disruption gate agrees.
  */
 import { requestHaServiceMigration } from '../../../clients/proxmox/ha-manager.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import { StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { listNameServersAtRiskInHaMaintenance, isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
@@ -75,7 +75,7 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
   }
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The VMID for each move ahead of HA maintenance that has failed in this process. */
     failedMovesAhead?: number[];

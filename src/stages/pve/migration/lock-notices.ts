@@ -1,6 +1,6 @@
 /** Tells the user which lock delays a guest's return. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { retractRunWarning, type WarningEvent } from '../../../engine/waiting/unresponsive-hosts.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 
 const noticeAfterMs = 60_000;

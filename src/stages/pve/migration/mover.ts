@@ -1,19 +1,19 @@
 /** Repeats rounds until a drain or return has reached its goal, and tells the user about errors that persist. */
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-limits.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import {
   createStuckWarning,
   createUnresponsiveHostPause,
   createUnresponsiveHostWarning,
   retractRunWarning,
   type WarningEvent,
-} from '../../../engine/steps/unresponsive-hosts.ts';
-import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+} from '../../../engine/waiting/unresponsive-hosts.ts';
+import { getPollIntervalMs, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { formatStepTitle } from '../../../model/plan/step-descriptions.ts';
 import type { StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -26,7 +26,7 @@ import { runRound } from './round.ts';
 import { beginRound, describeSituation, type Round, type Session } from './session.ts';
 import { createLockNotices } from './lock-notices.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
     migrationResults?: Map<StepId, StepProbeResult>;

@@ -15,9 +15,9 @@ import {
 import { haResourcesQuery } from '../../../clients/proxmox/ha-manager.ts';
 import type { ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import { getHostShell, getLocalShell } from '../../../engine/run-context.ts';
-import { areGuestsDownForNode, findAlertObstacle } from '../../../engine/safety/alert-gate.ts';
-import { UnreadableStateError, isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell } from '../../../engine/context/run-context.ts';
+import { areGuestsDownForNode, findAlertObstacle } from '../../../engine/disruptions/alert-gate.ts';
+import { UnreadableStateError, isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { getHaServiceId } from '../../../model/guests/guest.ts';
 import { hasSystemdJobJustEnded, maxJobLogLines, readSystemdJobState } from '../../debian/systemd-job.ts';
 import { readClusterTasks, taskLogQuery } from '../clients/tasks.ts';

@@ -2,8 +2,8 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { clusterMembersQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { pollSystemdJob } from '../../debian/systemd-job.ts';
 import { getOperationUnit, targetOfflineTimeoutMs } from '../guest-decisions/operation-result.ts';
 import type { ObservedOperation } from '../guest-decisions/situation.ts';
@@ -19,7 +19,7 @@ interface OperationWatch {
   cancelReason?: string;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     watchedGuestOperations?: Map<string, OperationWatch>;
   }

@@ -12,8 +12,8 @@ import {
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { requestHaServiceMigration, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { beginGuestDisruption } from '../../../engine/safety/disruptions.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { beginGuestDisruption } from '../../../engine/disruptions/disruptions.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import type { Argv } from '../../../ports/shell.ts';

@@ -7,9 +7,9 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { evacuationNeedsTargetNode, isHaManagedGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { listMigrationPreconditionFailures, type MigrationPreconditions } from '../placement/preconditions.ts';
 import {
   supportsMigrationPreconditions,
@@ -23,7 +23,7 @@ export interface MigrationPreconditionCache {
   readonly answers: Map<number, MigrationPreconditions | 'unavailable'>;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** Holds the migration preconditions that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
     prefetchedPreconditions?: Map<string, { readonly atMs: number; readonly preconditions: MigrationPreconditionCache }>;

@@ -1,5 +1,5 @@
 /** Enforces during a run that no guest moves to an older release of Proxmox VE, neither on its way back nor through the HA manager. */
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getPveRelease, isAwaitingReleaseReboot } from '../../../model/cluster/pve-release.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';

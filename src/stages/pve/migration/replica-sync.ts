@@ -4,10 +4,10 @@
  * until its next scheduled attempt.
  */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { betweenMachines } from '../../../engine/requests/control-requests.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { isReplicaStale } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
@@ -15,7 +15,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } from '../clients/replication.ts';
-import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/steps/wait.ts';
+import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/waiting/wait.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 import { waitForRunningSyncs } from './running-syncs.ts';
 

@@ -1,6 +1,6 @@
 /** One round of work on guests: observe, decide, act. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestAction, RoundOutcome } from '../guest-decisions/actions.ts';
 import { decideGuestActions, type GuestGoal } from '../guest-decisions/decide.ts';

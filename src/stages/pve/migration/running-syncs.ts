@@ -3,10 +3,10 @@
  * the deletion of a snapshot and a migration all give up on that lock after ten seconds.
  */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { waitUntil, type PollResult, type Wait } from '../../../engine/steps/wait.ts';
+import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { waitUntil, type PollResult, type Wait } from '../../../engine/waiting/wait.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -14,7 +14,7 @@ import { replicationStateQuery } from '../clients/replication.ts';
 
 type LocatedGuest = Pick<GuestFacts, 'vmid' | 'node'>;
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     stepsWithSyncTimeout?: Set<StepId>;
   }

@@ -1,9 +1,9 @@
 /** Holds what a step keeps in memory while it works toward a goal for guests. */
 import type { GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
-import { saveProgramLog } from '../../../engine/journal/program-logs.ts';
+import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { initialGuestPollState, type GuestPollState } from '../discovery/polling.ts';

@@ -1,7 +1,7 @@
 /** Names the other nodes that a rollback leaves with its bad version. The rejection only keeps apt from installing that version. */
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { findRejection, isKernelRejected, type Rejection } from '../../../model/packages/rejection.ts';
 import { unknownValue, type QueryResult } from '../../../model/query-result.ts';

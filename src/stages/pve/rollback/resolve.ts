@@ -12,10 +12,10 @@ import { installedSourcesQuery } from '../../../clients/apt/installed-sources.ts
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
-import { listRuns, readRun } from '../../../engine/journal/stored-runs.ts';
-import { listChangesToHandOver } from '../../../engine/lifecycle/rollback-handover.ts';
-import type { Runtime } from '../../../engine/runtime.ts';
-import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { listChangesToHandOver } from '../../../engine/cancel-and-postpone/rollback-handover.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { listSuspectKernels } from '../../../gates/kernels/failed-kernels.ts';
 import { listWatchedNodes } from '../../../gates/node-health/watched-nodes.ts';
 import { listKernelRecords } from '../../../model/cluster/update-trials.ts';

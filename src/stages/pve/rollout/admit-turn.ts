@@ -1,10 +1,10 @@
 /** Submits what the node stage plans again in the middle of a run for admission. A refusal throws a `PauseError`. */
 import { dpkgAuditQuery, installedPackagesQuery, listPackagesNeedingReinstall, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import { addEffectsOfNodeSteps, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { addEffectsOfNodeSteps, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../engine/approval/admit-revision.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { getNodeBootId, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   diffPackageSets,
@@ -22,7 +22,7 @@ import { formatNodeRebootCommand } from '../../../model/restart-need.ts';
 import type { RebootDecision } from '../plan/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';
 import type { Cause } from '../../../model/run/cause.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {

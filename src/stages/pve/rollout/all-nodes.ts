@@ -2,11 +2,11 @@
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { callOffHaMaintenanceBeforeDrain } from '../steps/ha-maintenance.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { deferRebootBlockers } from '../checks/rollback-checks.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
@@ -17,7 +17,7 @@ import { patchSingleNode } from './node-turn.ts';
 import { planLateStartsAtResume, planRemainingRevertSteps } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
+import { executeRevertSteps } from '../../../engine/steps/revert-changes.ts';
 import {
   planSuspendLoadBalancerSteps,
   planResumeLoadBalancerSteps,
@@ -25,13 +25,13 @@ import {
   planAptRefreshSteps,
   runParallelStepGroup,
 } from './waves.ts';
-import { endTurnDisruptions, getTurnOutcomeForHooks } from '../../../engine/safety/disruptions.ts';
+import { endTurnDisruptions, getTurnOutcomeForHooks } from '../../../engine/disruptions/disruptions.ts';
 import { maintainNodeManually } from './manual-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
 import { forgetFailuresOfRunningGuests } from '../steps/return-records.ts';
 import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';
-import { hasFreshPackageLists } from '../../../engine/planning/recent-refreshes.ts';
-import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
+import { hasFreshPackageLists } from '../../../engine/package-lists/recent-refreshes.ts';
+import { toNodeLimitEvent } from '../../../engine/context/node-limits.ts';
 import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../guest-decisions/drain-retry.ts';
 import { ChecksBlockedError } from '../steps/blocked-pause.ts';
@@ -40,7 +40,7 @@ import { waitForLateShutdowns } from './late-shutdowns.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
 import { endStoppedTurn } from './stop-node-work.ts';
 import { respondToFailure } from './failed-turn.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
 import { findManualNode } from '../../../model/run/run-spec.ts';
 

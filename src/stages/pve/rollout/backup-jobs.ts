@@ -1,8 +1,8 @@
 /** Lets the owner's backup jobs go before a node's turn, and again before its reboot, which may come much later or unplanned. */
 import { includesWindowWait } from '../../../engine/journal/run-state.ts';
-import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { areGuestsDownForNode } from '../../../engine/safety/alert-gate.ts';
+import { betweenMachines } from '../../../engine/requests/control-requests.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { areGuestsDownForNode } from '../../../engine/disruptions/alert-gate.ts';
 import {
   findBackupObstacle,
   getMaxRunningBackupWaitMs,
@@ -11,13 +11,13 @@ import {
   readBackupWaitLimitMs,
   waitForBackupJobs,
   type PendingTurn,
-} from '../../../engine/safety/backup-job-gate.ts';
+} from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { getNodeTurnScope, getRebootScope } from '../../../gates/backups/backup-jobs.ts';
 import { formatBackupJob, moveScheduleAdvice } from '../../../model/guests/backup-job.ts';
 import { waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { readNodeTurnEstimateMs } from './time-budget.ts';
-import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { createNextWindowPause } from '../../../engine/maintenance-windows/time-left.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isNodeLeftAlone } from '../../../model/run/node-limit.ts';
 import { createBlockedPause } from '../steps/blocked-pause.ts';

@@ -1,7 +1,7 @@
 /** Decides at the start of a node's turn which canaries it restarts. */
-import { getAdmittedPlan } from '../../../engine/planning/admit-revision.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { recordGuestHealthBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { getAdmittedPlan } from '../../../engine/approval/admit-revision.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { recordGuestHealthBaselines } from '../../../engine/health/recovery-gate.ts';
 import { applyAcceptances, listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
 import { listCanaries, listUpdatesToTryOnNode } from '../../../gates/canaries/canaries.ts';
 import { filterUpdatesToTry, listUpdates } from '../../../gates/canaries/canary-results.ts';

@@ -2,9 +2,9 @@
  * Restarts the Ceph daemons that still run outdated binaries after all nodes have been patched. Only at that point is it known which nodes
  * have rebooted and therefore need no daemon restart.
  */
-import { pauseBetweenMachinesIfRequested, betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { assertTurnMayBegin } from '../../../engine/safety/turn-permission.ts';
+import { pauseBetweenMachinesIfRequested, betweenMachines } from '../../../engine/requests/control-requests.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { assertTurnMayBegin } from '../../../engine/holds/turn-permission.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { formatCephDaemons } from '../../../model/cluster/ceph.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';

@@ -1,8 +1,8 @@
 /** Keeps the consumers of a storage server stopped while the run waits in a machine's step. A drain or return does that by itself. */
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { ignoringControlRequests } from '../../../engine/lifecycle/control-requests.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { ignoringControlRequests } from '../../../engine/requests/control-requests.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { warnAboutFailedHooks } from '../../../engine/hooks/run-hooks.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { measureAge } from '../../../model/time/age.ts';
@@ -10,7 +10,7 @@ import { listHeldConsumers } from '../guest-decisions/consumer-hold.ts';
 import { runRound } from '../migration/round.ts';
 import { beginRound, createSession } from '../migration/session.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The monotonic time before which the consumers are not checked again. */
     nextConsumerCheckMs?: number;

@@ -12,7 +12,7 @@ import {
   addGuestShutdownStepOnResume,
   findEarlyShutdownReason,
 } from '../plan/guest-shutdown.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { waitForIdleHaManager, freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodesOnline } from '../steps/wait-for-checks.ts';
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
 import { recordPartialUpgrade } from './admit-turn.ts';

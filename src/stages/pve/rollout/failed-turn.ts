@@ -2,21 +2,21 @@
 import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { addRepairProgress } from './repair-turn.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
-import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
+import { executeRevertSteps } from '../../../engine/steps/revert-changes.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/health/recovery-gate.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isAnyConsumerHeld } from '../guest-decisions/open-shutdown.ts';
 import { blameStoppedStorageProviders, blameUpdates } from '../steps/guest-failure-causes.ts';
-import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
+import { toNodeLimitEvent } from '../../../engine/context/node-limits.ts';
 import { findStricterLimit, limitTurn } from './limit-turn.ts';
 import { findClusterLimit } from './stop-node-work.ts';
 import { decideFailureResponse, type TurnFailure } from './failure-response.ts';
-import { isHarmless } from '../../../engine/lifecycle/postpone-run.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { isHarmless } from '../../../engine/cancel-and-postpone/postpone-run.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 /**
  * Returns if the run can go on. The turn has then ended, or has a stricter limit with which it must be continued.

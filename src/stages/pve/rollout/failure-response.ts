@@ -1,5 +1,5 @@
 /** Chooses the way out of a node's failed turn. It is the first of the five that is safe. */
-import type { UpgradeProgress } from '../../../engine/journal/turn-state.ts';
+import type { UpgradeProgress } from '../../../engine/turns/turn-state.ts';
 import type { NodeLimit } from '../../../model/run/node-limit.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../model/run/pause.ts';
 

@@ -11,11 +11,11 @@ import { unknownValue, knownValue, type QueryResult } from '../../../model/query
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
 import { isGuestUp, readNodeBootState } from '../discovery/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { isUptimeWithin } from '../../../model/time/age.ts';
 import { listInheritedGuests } from '../../../model/run/rollback.ts';

@@ -1,12 +1,12 @@
 /** Finishes the turn of an upgraded node: reboots it if that is due, verifies it, and brings its guests back. */
 import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
-import { listRejectedInstallNotes } from '../../../engine/machines/remaining-work.ts';
+import { listRejectedInstallNotes } from '../../../engine/turns/remaining-work.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, getPackageSpec } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { syncReplicasBeforeReturn } from '../migration/replica-sync.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import {
   freshClusterStateMaxAgeMs,
   mustWaitBeforePreparingReboot,
@@ -16,24 +16,24 @@ import {
 import { listUnusedFixNotes } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot } from './drain-again.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/health/recovery-gate.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { admitResumedSteps } from './admit-turn.ts';
-import { findDependencyObstacle } from '../../../engine/safety/disruption-gate.ts';
-import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
+import { findDependencyObstacle } from '../../../engine/disruptions/disruption-gate.ts';
+import { revertTemporaryChanges } from '../../../engine/steps/revert-changes.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { createNextWindowPause } from '../../../engine/safety/time-left.ts';
+import { createNextWindowPause } from '../../../engine/maintenance-windows/time-left.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { assertHaReturnMayBegin } from '../steps/return-permission.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
 import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
 import { forgetFailedReturn } from '../steps/return-records.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { yieldRebootToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';
 import { toNoteFields, type Cause } from '../../../model/run/cause.ts';

@@ -1,7 +1,7 @@
 /** Waits until the nodes that have just booted have started their guests. A plan that is made earlier would take those guests for stopped. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { detectStartingGuests } from '../discovery/live-guests.ts';

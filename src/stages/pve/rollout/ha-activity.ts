@@ -2,10 +2,10 @@
  * Journals what the HA manager has done at the run's request while no step was watching: before a pause, after a crash, and when a run ends
  * early.
  */
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { catchTransientError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';

@@ -1,7 +1,7 @@
 /** Reports HA VMs that were meant to migrate live but went down. The HA manager starts them again so quickly that no other check notices. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isMachineStep, type Step } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { haStartedVmidsQuery } from '../clients/ha-starts.ts';

@@ -1,9 +1,9 @@
 /** Keeps a run that has given up a drain from ending while a guest may still shut down, because nobody would start that guest again. */
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { revertTemporaryChanges } from '../../../engine/steps/revert-changes.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';

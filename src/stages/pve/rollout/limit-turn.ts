@@ -3,10 +3,10 @@
  * undone and planned again, by this process or by a later one.
  */
 import { listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
-import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
-import { toNodeLimitEvent } from '../../../engine/planning/node-limits.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
+import { executeRevertSteps } from '../../../engine/steps/revert-changes.ts';
+import { toNodeLimitEvent } from '../../../engine/context/node-limits.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/health/recovery-gate.ts';
 import { chooseEvacuationMethod, isShutdownMethod } from '../../../model/guests/evacuation-method.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
@@ -19,12 +19,12 @@ import { ChecksBlockedError } from '../steps/blocked-pause.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { delayDisruptiveDrain, drainRetryDelayMs } from '../guest-decisions/drain-retry.ts';
-import { hasRestartedGuestsInTurn } from '../../../engine/journal/work-due.ts';
+import { hasRestartedGuestsInTurn } from '../../../engine/outcome/work-due.ts';
 import { hasHookRefused } from '../../../model/run/hook.ts';
 import { replaceRetryCommand } from '../../../model/run/retry-advice.ts';
 import { obstaclesOfOneNode } from './failure-response.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 /** Returns the limit with which the turn would avoid the obstacle. `decideFailureResponse` says whether it is safe to go on with it. */
 export function findStricterLimit(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {

@@ -5,8 +5,8 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { listActiveGuestMoves } from '../../../engine/journal/run-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatGuestTitle, getGuestCliTool, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import { type HealthProblem, toHealthProblem } from '../../../model/run/health.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';

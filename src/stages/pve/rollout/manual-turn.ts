@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { findUnverifiedDrainedNode } from '../../../engine/journal/drained-node.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { buildNodeHealthBaseline, listNodeOsds } from '../discovery/node-selectors.ts';
 import { assertHaFailbackAllowed } from '../migration/release-boundary.ts';
@@ -23,7 +23,7 @@ import { recordWave, waitForChecksAndAlerts } from './plan-turn.ts';
 import { recordTurnBaselines } from './turn-baselines.ts';
 import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
 import { planSuspendLoadBalancerSteps, runParallelStepGroup } from './waves.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/safety/recovery-gate.ts';
+import { waitForRestartedGuestsOrPause } from '../../../engine/health/recovery-gate.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
 import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
 

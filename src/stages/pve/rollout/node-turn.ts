@@ -3,7 +3,7 @@ import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { mayBeMissingQuorumVotes, waitForNodeChecksToPass } from '../steps/wait-for-checks.ts';
 import { isLastBeforeRepair, waitUntilRepairMayContinue } from './repair-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
@@ -14,7 +14,7 @@ import { withdrawInheritedHaMaintenanceRequest } from '../steps/ha-maintenance.t
 import { recordGuestsForcedOff } from '../steps/return-guests.ts';
 import { undoDrain, undoRebootPreparation } from './limit-turn.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { planRebootWave, planUpgradeWave } from './plan-turn.ts';
 import { rebootAndVerify } from './finish-turn.ts';
 

@@ -5,13 +5,13 @@
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { pauseBetweenMachinesIfRequested } from '../../../engine/lifecycle/control-requests.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { pauseBetweenMachinesIfRequested } from '../../../engine/requests/control-requests.ts';
 import type { MachinePatchOutcome, RunState } from '../../../engine/journal/run-state.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 /**
  * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.

@@ -1,9 +1,9 @@
 /** Finds out whether a rollback has cured the guests that had failed on its node, and says what to try next if it has not. */
-import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { buildRecoveryTargets, toMachineBaseline } from '../../../engine/safety/baselines.ts';
-import { waitForRecovery } from '../../../engine/safety/recovery-gate.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { readEarlierRuns } from '../../../engine/stored-runs/stored-runs.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { buildRecoveryTargets, toMachineBaseline } from '../../../engine/health/baselines.ts';
+import { waitForRecovery } from '../../../engine/health/recovery-gate.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries/canaries.ts';
 import { formatKernelRollbackAdvice } from '../../../gates/kernels/failed-kernels.ts';
 import { clearGuestFailures, isKernelRunning, listFailedReturns } from '../../../gates/canaries/guest-failures.ts';

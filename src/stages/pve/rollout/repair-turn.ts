@@ -1,7 +1,7 @@
 /** Checks a kernel rollback between its pin and its drain. Up to the pin, findings that only forbid the reboot are warnings. */
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { assessRepair } from '../../../gates/rollback/repair.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';

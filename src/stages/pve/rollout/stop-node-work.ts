@@ -1,8 +1,8 @@
 /** Ends the timer's work on all nodes at an obstacle that appears in mid-run, so that the guests and other machines still get their turn. */
 import { isNodeExcluded, withNodeLimits } from '../../../config/node-settings.ts';
-import { getInstalledPackages } from '../../../engine/journal/machine-changes.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import { getInstalledPackages } from '../../../engine/turns/machine-changes.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getConfiguredWindowStatus } from '../../../engine/maintenance-windows/time-left.ts';
 import { isBlockingFinding } from '../../../model/run/finding.ts';
 import { describeObstacle, type NodeLimit } from '../../../model/run/node-limit.ts';
 import { summarizeBlockers } from '../checks/node-limits.ts';

@@ -7,13 +7,13 @@ import {
   buildStepDurationStats,
   type StepDurationCategory,
 } from '../../../report/estimates/step-durations.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { readEarlierRuns } from '../../../engine/stored-runs/stored-runs.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
-import type { PatchDurationEstimate } from '../../../engine/runtime.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
-import { assertTurnMayBegin } from '../../../engine/safety/turn-permission.ts';
+import type { PatchDurationEstimate } from '../../../engine/context/runtime.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { getConfiguredWindowStatus } from '../../../engine/maintenance-windows/time-left.ts';
+import { assertTurnMayBegin } from '../../../engine/holds/turn-permission.ts';
 
 /** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;

@@ -2,10 +2,10 @@
 import { runQueryList, tryQuery } from '../../../clients/core/query.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { guestConfigsQuery } from '../../../clients/proxmox/guests/guest-config.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { recordGuestHealthBaselines, recordMigratedGuestBaselines, recordNodeBaseline } from '../../../engine/safety/recovery-gate.ts';
-import { retryTransientErrors } from '../../../engine/steps/retry.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { recordGuestHealthBaselines, recordMigratedGuestBaselines, recordNodeBaseline } from '../../../engine/health/recovery-gate.ts';
+import { retryTransientErrors } from '../../../engine/errors/retry.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { isIpAddress, nodeToMachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import { listGuestsDisruptedByStep, listRestartedGuests } from '../../../gates/disruption/disrupted-machines.ts';
 import { carryBaseline } from '../../../gates/node-health/carried-baseline.ts';

@@ -3,11 +3,11 @@ import { summarizeDpkgAudit } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { isSameBootIgnoringSoftReboots } from '../../../clients/linux/host.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
-import { betweenMachines } from '../../../engine/lifecycle/control-requests.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { retractRunWarning } from '../../../engine/steps/unresponsive-hosts.ts';
+import { betweenMachines } from '../../../engine/requests/control-requests.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
+import { retractRunWarning } from '../../../engine/waiting/unresponsive-hosts.ts';
 import { findUnfinishedMaintenance } from '../../../gates/drain/undrain.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
@@ -17,7 +17,7 @@ import { runPreflightChecks } from '../checks/preflight.ts';
 import { getHostFacts } from '../discovery/node-selectors.ts';
 import { listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 
 const pollMs = 10_000;
 

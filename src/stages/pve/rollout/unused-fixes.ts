@@ -1,9 +1,9 @@
 /** Finds the security fixes that a node does not use after its upgrade, to reboot it for them or to report them. */
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { readUnusedSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';

@@ -5,8 +5,8 @@ import { isProxlbActiveQuery, startProxlb, stopProxlb } from '../clients/proxlb.
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { DisableBalancerStep, EnableBalancerStep } from '../../../model/plan/step.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler } from '../../../engine/steps/step-handler.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler } from '../../../engine/context/step-handler.ts';
 
 export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
   run: async ({ node, balancer }, _remembered, context) => {

@@ -2,9 +2,9 @@
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
-import { readEarlierRuns } from '../../../engine/journal/stored-runs.ts';
+import { readEarlierRuns } from '../../../engine/stored-runs/stored-runs.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions, type SuspectVersion } from '../../../gates/canaries/canaries.ts';
 import { isSameVersion, listUpdates } from '../../../gates/canaries/canary-results.ts';
 import type { CanaryStep, PackageVersion } from '../../../model/plan/step.ts';

@@ -4,9 +4,9 @@
  * (measured).
  */
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
-import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { isTransientError, wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { listDegradedFileSystems } from '../../../gates/ceph/ceph-recovery.ts';
 import {
   formatCephDaemon,
@@ -25,7 +25,7 @@ import { osdMapQuery } from '../clients/ceph/osd-map.ts';
 import { controlCephUnits } from '../clients/ceph/units.ts';
 import { findPresentCeph } from '../discovery/node-selectors.ts';
 import { assertOsdsSafeToStop } from './ceph-noout.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 
 /** A takeover usually needs 5 s, but a standby may wait 45 s for clients to reconnect, and may have a long journal to replay. */
 const mdsTakeoverTimeoutMs = 3 * 60_000;

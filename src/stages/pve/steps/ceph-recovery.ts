@@ -1,6 +1,6 @@
 /** Checks whether Ceph has recovered after a node reboot or a daemon restart. */
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { findUncleanPlacementGroups } from '../../../gates/ceph/ceph-health.ts';
 import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../gates/ceph/ceph-recovery.ts';
 import type { CephDaemon, CephFacts } from '../../../model/cluster/ceph.ts';

@@ -5,9 +5,9 @@
 import { runQueries, runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { replacedExecutableProcessesQuery } from '../../../clients/linux/processes.ts';
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { isTransientError, wrapQueryErrorAsStepNotStarted, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { formatCephDaemon, formatCephDaemons, isServingCephFs, type CephDaemon } from '../../../model/cluster/ceph.ts';
 import type { RestartCephStep, StepId } from '../../../model/plan/step.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
@@ -26,7 +26,7 @@ import { posixQuote } from '../../../model/text/posix-quote.ts';
  */
 const confirmationDelayMs = 10_000;
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The restart step for which Ceph was last seen healthy, with the daemons' process ids and the time. */
     healthyCephRestart?: { readonly step: StepId; readonly pids: string; readonly sinceMs: number } | undefined;

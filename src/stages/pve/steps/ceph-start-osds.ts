@@ -2,9 +2,9 @@
 import { runQueries } from '../../../clients/core/query.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler } from '../../../engine/steps/step-handler.ts';
-import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler } from '../../../engine/context/step-handler.ts';
+import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import type { CephDaemon } from '../../../model/cluster/ceph.ts';
 import { buildNodeStepId, type StartOsdsStep } from '../../../model/plan/step.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';

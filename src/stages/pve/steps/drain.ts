@@ -1,9 +1,9 @@
 /** The steps that empty a node. They set the goal `off-node`. */
-import { admitGuestsOfStep } from '../../../engine/planning/admit-step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { admitGuestsOfStep } from '../../../engine/approval/admit-step.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { ensureStorageServersLocated, refreshClusterState } from '../discovery/refresh.ts';

@@ -1,6 +1,6 @@
 /** Finds the guests with which a drain of the timer begins, because they have made an earlier one fail. */
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { canGoFirst, listStuckGuests } from '../guest-decisions/drain-retry.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../model/guests/evacuation-method.ts';

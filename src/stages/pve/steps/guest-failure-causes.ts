@@ -1,6 +1,6 @@
 /** Names the likely cause when guests have not come back in a node's turn. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries/canaries.ts';
 import { listUpdates } from '../../../gates/canaries/canary-results.ts';
 import { guestToMachineIdentity, needsMachineForStorage } from '../../../gates/disruption/dependencies.ts';

@@ -1,6 +1,6 @@
 /** Keeps the HA manager from moving guests onto a drained node. `model/cluster/ha-lrm.ts` explains why the node's LRM must not start. */
-import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler } from '../../../engine/steps/step-handler.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler } from '../../../engine/context/step-handler.ts';
 import { isLrmNeededForDrain, listServicesDrawnTo, mayHaRestartContainerOn, mayUidKeepGuestsOn } from '../../../model/cluster/ha-lrm.ts';
 import { buildNodeStepId, type DisableHaMaintenanceStep, type DrainStep } from '../../../model/plan/step.ts';
 import { isLrmBlocked } from '../../../model/run/temporary-change.ts';

@@ -15,13 +15,13 @@ import { knownValue, valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { isHaMaintenanceWithdrawn } from '../../../model/run/temporary-change.ts';
 import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../gates/disruption/disruption.ts';
-import { catchTransientError, isTransientError, StepNotAllowedError } from '../../../engine/steps/transient-errors.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
-import { retractRunWarning, type WarningEvent } from '../../../engine/steps/unresponsive-hosts.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { catchTransientError, isTransientError, StepNotAllowedError } from '../../../engine/errors/transient-errors.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { retractRunWarning, type WarningEvent } from '../../../engine/waiting/unresponsive-hosts.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { hasHaMaintenanceEnded, listHaServices } from '../discovery/ha-settled.ts';
@@ -33,7 +33,7 @@ import {
 } from '../migration/ha-servers.ts';
 import { readMachinesOfNode } from '../discovery/running-machines.ts';
 import { assertHaFailbackAllowed, assertHaTargetsOnSuitableRelease, mayFailbackCrossReleases } from '../migration/release-boundary.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { unblockLrmAfterMaintenance } from './ha-lrm.ts';
 import { assertHaReturnMayBegin, assertNodeMayTakeHaGuests } from './return-permission.ts';
 import { mayBeMissingQuorumVotes, repeatNodeChecks } from './wait-for-checks.ts';
@@ -149,7 +149,7 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   ),
 };
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /**
      * Holds the last HA maintenance request that this process sent for each node, and its monotonic time. The last request determines the

@@ -1,7 +1,7 @@
 import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import type { Step } from '../../../model/plan/step.ts';
-import { type RunContext, getHostShell } from '../../../engine/run-context.ts';
-import type { NodeStepHandlers } from '../../../engine/steps/step-handler.ts';
+import { type RunContext, getHostShell } from '../../../engine/context/run-context.ts';
+import type { NodeStepHandlers } from '../../../engine/context/step-handler.ts';
 import { createPackageDownloadHandler, createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { suspendLoadBalancerHandler, resumeLoadBalancerHandler } from './balancer.ts';
 import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';

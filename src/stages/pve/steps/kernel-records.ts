@@ -1,6 +1,6 @@
 /** Records how each node fares on its new kernel, and names that kernel in the pauses that it may have caused. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getUnresponsiveHostName } from '../../../engine/waiting/unresponsive-hosts.ts';
 import { getAcceptanceId } from '../../../gates/admission/acceptance.ts';
 import {
   formatKernelRollbackAdvice,
@@ -28,9 +28,9 @@ import {
   type KernelEvent,
 } from '../../../gates/kernels/kernel-record.ts';
 import { isKernelAccepted, listKnownProblems, listNodeVerdicts, listOpenAreas } from '../../../gates/node-health/open-damage.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The boot id of each node that this process has seen come back from its reboot. */
     bootIdsAfterReboot?: Map<string, string>;

@@ -11,9 +11,9 @@ import type { KernelTrialBoot } from '../../../model/cluster/node.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId, type MakeKernelDefaultStep, type BootKernelOnceStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 
 type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;
 

@@ -8,10 +8,10 @@
 import { runQuery } from '../../../clients/core/query.ts';
 import { readHaState, requestHaServiceStateChange } from '../../../clients/proxmox/ha-manager.ts';
 import { isNonConsoleTask } from '../../../clients/proxmox/pvesh.ts';
-import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
-import type { NodeStepHandlers } from '../../../engine/steps/step-handler.ts';
-import { catchTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/context/run-context.ts';
+import type { NodeStepHandlers } from '../../../engine/context/step-handler.ts';
+import { catchTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { HaServiceFacts } from '../../../model/cluster/cluster-state.ts';
 import { hasTaskForService, listMovesAwaitedByLrm } from '../../../model/cluster/ha-lrm.ts';
 import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
@@ -20,7 +20,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { activeTasksQuery } from '../clients/tasks.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     stalledHaMoves?: { readonly node: string; readonly readAtMs: number; readonly sinceMsBySid: ReadonlyMap<string, number> };
   }

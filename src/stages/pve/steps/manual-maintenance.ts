@@ -1,13 +1,13 @@
 /** Hands a drained node over to the administrator, once it has passed the same final checks as a node that is about to reboot. */
-import type { RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { wrapQueryErrorAsStepNotStarted } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
+import { wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import type { ManualMaintenanceStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { describeDrainedNode } from '../plan/drained-node-summary.ts';
 import { assertCephCanSpareNode } from './ceph-handover.ts';
 import { assertNodeMayGoDown, readNodeDependencies } from './reboot.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 
 export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   dependencies: ({ node }, _remembered, context) => readNodeDependencies(node, context),

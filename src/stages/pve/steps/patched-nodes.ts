@@ -3,9 +3,9 @@
  * driver may fail only under load, and Ceph needs some 20 s to notice a lost OSD, so a node can get worse after it has rejoined.
  */
 import { isNodeExcluded } from '../../../config/node-settings.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { finalCheckNotice } from '../../../engine/safety/final-health-check.ts';
-import { waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { finalCheckNotice } from '../../../engine/health/final-health-check.ts';
+import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
 import { formatKernelRollbackAdvice, formatSuspectPackages } from '../../../gates/kernels/failed-kernels.ts';
 import { judgeNodeHealth } from '../../../gates/node-health/node-health.ts';
@@ -35,7 +35,7 @@ import { readRecordedTrials } from '../discovery/update-trials.ts';
 import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kernel-records.ts';
 import { createBlockedPause } from './blocked-pause.ts';
 import { isLasting, toKernelFailure } from '../../../gates/kernels/kernel-record.ts';
-import { readTurn } from '../../../engine/journal/turn-state.ts';
+import { readTurn } from '../../../engine/turns/turn-state.ts';
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;

@@ -4,7 +4,7 @@ import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { buildNodeStepId, type RebootStep } from '../../../model/plan/step.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { getHostFacts } from '../discovery/node-selectors.ts';
 import {
   markNodeEligibleForKexec,

@@ -9,9 +9,9 @@ import { proxrollUnitsQuery, stopTimer } from '../../../clients/linux/systemd.ts
 import { rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { DisarmRebootAlertStep, ArmRebootAlertStep } from '../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 
 type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;
 

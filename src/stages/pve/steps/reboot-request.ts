@@ -5,10 +5,10 @@ import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isStepPreparing } from '../../../engine/steps/step-execution.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
 
 /**
@@ -76,7 +76,7 @@ interface PendingReboot {
   checkedAtMs: number;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     pendingReboots?: Map<string, PendingReboot>;
   }

@@ -1,10 +1,10 @@
 /** Records the outcome of a node's refresh. The plan learns of a broken repository from the node's record. */
 import { findBrokenRepositories } from '../../../clients/apt/broken-repositories.ts';
-import { canNodeDoWithout } from '../../../engine/planning/node-repositories.ts';
+import { canNodeDoWithout } from '../../../engine/package-lists/node-repositories.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { recordBrokenRepositories, type RepositoryFailure } from '../../../engine/records/repository-problem.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { findMachineRecord } from '../../../model/records/machine-record.ts';
 

@@ -17,9 +17,9 @@ import type { NodeHealthVerdict, NodeProblem } from '../../../model/cluster/node
 import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import { judgeNodeHealth } from '../../../gates/node-health/node-health.ts';
 import { buildNodeStepId, type WaitForNodeRecoveryStep, type StepId } from '../../../model/plan/step.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { readHaManagerFacts } from '../discovery/observe-guests.ts';
 import { nodeHealthQueries, readRedundancy, withStorageStates } from '../discovery/node-health.ts';
 import { updateKexecEligibility, findKexecRecoveryAdvice } from './quick-boot.ts';
@@ -225,7 +225,7 @@ function isBroadcastWaitOver({ id }: WaitForNodeRecoveryStep, context: RunContex
   return step?.status !== 'in-flight' || getStepElapsedMs({ id }, context) >= broadcastWaitMs;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /**
      * For each step that is only waiting for its node's next pvestatd broadcast, holds the broadcast last seen and the step's last check

@@ -1,8 +1,8 @@
 /** The step that moves guests back to their node and starts those that were stopped. It sets the goal `home`. */
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { getNodeOrThrow } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';

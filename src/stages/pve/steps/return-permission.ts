@@ -1,8 +1,8 @@
 /** Reads whether guests may return to a node. The HA manager brings its guests back all at once, so it is held back by keeping the maintenance. */
-import { ignoringCancellation, readControlRequest, throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
+import { ignoringCancellation, readControlRequest, throwIfPauseOrCancelRequested } from '../../../engine/requests/control-requests.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { assertWindowOpen, getConfiguredWindowStatus } from '../../../engine/safety/time-left.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { assertWindowOpen, getConfiguredWindowStatus } from '../../../engine/maintenance-windows/time-left.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';

@@ -1,7 +1,7 @@
 /** Records the packages that failed guests cast doubt on, so that no cancellation or rollback releases them to the other nodes. */
 import { installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isFailedReturn } from '../../../gates/canaries/canary-results.ts';
 import { clearFailuresOfRunningGuests, listFailedReturns } from '../../../gates/canaries/guest-failures.ts';
 import type { CanaryRecord, FailedGuest, FailedReturn } from '../../../model/cluster/canary-record.ts';

@@ -1,5 +1,5 @@
 /** Finds the guests that will return to a drained node, so that nothing they need can be accepted as missing. */
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { listRequiredStorages } from '../../../gates/disruption/dependencies.ts';
 import type { ReturningGuestNeeds } from '../../../gates/drain/undrain.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';

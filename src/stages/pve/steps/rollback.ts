@@ -2,9 +2,9 @@
 import { runQueries, runQuery } from '../../../clients/core/query.ts';
 import { bootLoaderQuery, kernelPinsQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
 import { addRejections, readRejections, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/steps/step-handler.ts';
-import { unwrapQueryResultOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
+import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { describePartitionsLackingKernel } from '../../../gates/reboot/boot-readiness.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';

@@ -1,5 +1,5 @@
 /** Sets the limits for waiting until redundant storage has recovered, and warns if that takes long. */
-import type { RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
 import { redundancyStatusCommands, redundancySystemTitles } from '../../../model/cluster/storage-redundancy.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { formatDuration } from '../../../model/text/format.ts';

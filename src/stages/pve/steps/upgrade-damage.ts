@@ -1,15 +1,15 @@
 /** Looks for damage that particular packages can do to a node while all its services keep running. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { storageStatesQuery } from '../../../clients/proxmox/storage-status.ts';
-import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { RecoveryProblem } from '../../../gates/admission/acceptance.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { scriptSyntaxErrorQuery, webInterfaceScripts } from '../clients/web-interface.ts';
 import type { StorageStatesByNode } from '../discovery/node-health.ts';
-import { withAddedPackages } from '../../../engine/journal/machine-changes.ts';
+import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The scripts that were found valid, as `NODE:PATH`. They are too large to be read at every poll. */
     validScripts?: Set<string>;

@@ -1,7 +1,7 @@
 /** Gives corosync time to notice that a vote depended on a guest that has just left its node. Until then, corosync still counts that vote. */
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { waitUntil } from '../../../engine/steps/wait.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { waitUntil } from '../../../engine/waiting/wait.ts';
 import { defaultVoteLossDelayMs, mayVotesDependOnUnseenGuest } from '../../../gates/disruption/routers.ts';
 import { measureAge } from '../../../model/time/age.ts';
 

@@ -4,10 +4,17 @@ import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
-import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type Wait, waitForDuration } from '../../../engine/steps/wait.ts';
-import { isTransientError } from '../../../engine/steps/transient-errors.ts';
-import { minutesToMs } from '../../../engine/steps/step-limits.ts';
+import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
+import {
+  getPollIntervalMs,
+  waitUntil,
+  type PendingPoll,
+  type PollResult,
+  type Wait,
+  waitForDuration,
+} from '../../../engine/waiting/wait.ts';
+import { isTransientError } from '../../../engine/errors/transient-errors.ts';
+import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { hideFollowOnFindings } from '../checks/follow-on-findings.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { deferRebootBlockers } from '../checks/rollback-checks.ts';
@@ -17,13 +24,13 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
 import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
-import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
+import { assertWindowOpen } from '../../../engine/maintenance-windows/time-left.ts';
 import { findKernelFaultPause, findWorsenedNodePause, listWorsenedNodeFindings, readStoragesOfPatchedNodes } from './patched-nodes.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
 import { createBlockedPause, getAdviceWhileWaiting } from './blocked-pause.ts';
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /** The last verdict on the nodes other than `node`. */
     otherNodes?: { readonly node: string; readonly atMs: number; readonly pause?: PauseError | undefined };

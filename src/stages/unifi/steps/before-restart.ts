@@ -3,11 +3,11 @@ import { assessMachineDowntime, type MachineDependency } from '../../../gates/di
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { PerRunState } from '../../../engine/per-run-state.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { createUnsafeRebootPause } from '../../../engine/safety/disruption-gate.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import type { PerRunState } from '../../../engine/context/per-run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { createUnsafeRebootPause } from '../../../engine/disruptions/disruption-gate.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { refreshClusterState } from '../../pve/discovery/refresh.ts';
 import { assessDeviceOutage } from '../outage-impact.ts';
 import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
@@ -82,7 +82,7 @@ export async function assertDeviceRestartSafe(step: MachineStep, context: RunCon
 
 const maxBackupAgeMs = 24 * 3_600_000;
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     /**
      * The IDs of the steps for which this proxroll process has created a controller backup. After a restart of proxroll the backup is simply

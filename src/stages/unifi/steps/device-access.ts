@@ -5,8 +5,8 @@ import { fetchUnifiDevices } from '../clients/site-api.ts';
 import type { NetworkDevice } from '../../../model/network/network-device.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext } from '../../../engine/run-context.ts';
-import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { getUnifiControllerSession } from '../topology.ts';
 
 export interface UnifiDeviceSnapshot {

@@ -11,16 +11,16 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { unknownValue } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Host } from '../../../ports/shell.ts';
-import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../../../engine/lifecycle/control-requests.ts';
-import { getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
-import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
-import { getStepTimeoutAndRetryLimits } from '../../../engine/steps/step-limits.ts';
+import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../../../engine/requests/control-requests.ts';
+import { getStepElapsedMs, type RunContext } from '../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import { isTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
+import { getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-limits.ts';
 import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiControllerError } from './device-access.ts';
-import { waitForDuration, waitUntil, type PollResult } from '../../../engine/steps/wait.ts';
-import { confirmStepAllowed } from '../../../engine/safety/step-permission.ts';
-import { assertWindowOpen } from '../../../engine/safety/time-left.ts';
+import { waitForDuration, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
+import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
+import { assertWindowOpen } from '../../../engine/maintenance-windows/time-left.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -52,7 +52,7 @@ interface SentCommands {
   readonly overSsh: Set<string>;
 }
 
-declare module '../../../engine/per-run-state.ts' {
+declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     sentUnifiCommands?: SentCommands;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GuestSkippedError } from '../../../../src/engine/machines/skipped-turns.ts';
-import { StepNotStartedError } from '../../../../src/engine/steps/transient-errors.ts';
+import { StepNotStartedError } from '../../../../src/engine/errors/transient-errors.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
 import { backUpGuestHandler } from '../../../../src/stages/os-patching/backup/backup-step.ts';
 import { BackupTurn, buildStep, currentRun, hourMs, title, type BackupTurnOptions } from './backup-turn.ts';

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import type { SimBackup } from '../../../../sim/cluster/backups.ts';
 import { getJournalPath, Journal } from '../../../../src/engine/journal/journal.ts';
-import type { RunContext } from '../../../../src/engine/run-context.ts';
-import { createMachineStep, type StepProbeResult } from '../../../../src/engine/steps/step-handler.ts';
+import type { RunContext } from '../../../../src/engine/context/run-context.ts';
+import { createMachineStep, type StepProbeResult } from '../../../../src/engine/context/step-handler.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../../../src/model/plan/step.ts';
 import type { RunEvent, RunEventPayload, StepCrashRecoveryData } from '../../../../src/model/run/event.ts';
 import { backUpGuestHandler } from '../../../../src/stages/os-patching/backup/backup-step.ts';
-import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/steps/define-step.ts';
+import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/machine/define-step.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import type { MachineStepName } from '../../../../src/model/plan/machine-steps.ts';
 

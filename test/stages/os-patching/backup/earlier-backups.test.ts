@@ -18,7 +18,7 @@ import {
   storeCopies,
   type HeldCopy,
   undeletable,
-} from '../copies/recorded-copies.ts';
+} from '../retention/recorded-copies.ts';
 
 const step = buildStep('drop-backup');
 const done = ['look', 'vzdump', 'upgrade', 'restart', 'prove'];

@@ -4,7 +4,7 @@ import { defaultMachineSettings } from '../../../../src/config/guest-patching.ts
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { findUnmetBackupRequirement, skipGuestsWithoutBackup } from '../../../../src/stages/os-patching/backup/required-backup.ts';
-import type { MachineToPatch } from '../../../../src/stages/os-patching/machine.ts';
+import type { MachineToPatch } from '../../../../src/stages/os-patching/machine/machine.ts';
 import { clusterState, config, guest, takenAtMs } from '../../../builders/cluster.ts';
 
 const required = config({ backups: { newest: '2d' } });

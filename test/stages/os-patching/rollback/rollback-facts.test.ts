@@ -8,7 +8,7 @@ import {
   getRollbackTimeLeftMs,
   isLastChanceForRollback,
 } from '../../../../src/stages/os-patching/rollback/rollback-facts.ts';
-import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/steps/define-step.ts';
+import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/machine/define-step.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { GuestTurn, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
 import { formatCause } from '../../../../src/model/run/cause.ts';

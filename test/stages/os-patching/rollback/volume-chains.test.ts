@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ShellHooks, ShellHookVerdict } from '../../../../sim/runtime/shell.ts';
 import { NightlySite } from '../../../engine/records/nightly-site.ts';
-import { asVm, buildThinGuest } from '../pools/pool-site.ts';
+import { asVm, buildThinGuest } from '../storage/pool-site.ts';
 
 const snapshot = 'proxroll-20260302-0300-a601';
 const disk = 'vm-101-disk-1.qcow2';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StepProbeResult } from '../../../../src/engine/steps/step-handler.ts';
-import { StepNotStartedError } from '../../../../src/engine/steps/transient-errors.ts';
+import type { StepProbeResult } from '../../../../src/engine/context/step-handler.ts';
+import { StepNotStartedError } from '../../../../src/engine/errors/transient-errors.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
 import { isHaContainer, releaseContainerFromHa, withHaHandBack } from '../../../../src/stages/os-patching/steps/ha-restart.ts';
 import { GuestTurn, handlers } from '../guest-turn.ts';

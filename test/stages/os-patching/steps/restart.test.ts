@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { StepNotStartedError } from '../../../../src/engine/steps/transient-errors.ts';
-import { createMachineStep } from '../../../../src/engine/steps/step-handler.ts';
+import { StepNotStartedError } from '../../../../src/engine/errors/transient-errors.ts';
+import { createMachineStep } from '../../../../src/engine/context/step-handler.ts';
 import type { MachineStep } from '../../../../src/model/plan/step.ts';
 import type { StepCrashRecoveryData } from '../../../../src/model/run/event.ts';
 import { ShellError } from '../../../../src/ports/shell.ts';

@@ -5,7 +5,7 @@ import { SeededRandom } from '../../../../sim/runtime/random.ts';
 import { GiB } from '../../../../sim/world/spec.ts';
 import { guestVersionsQuery } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
-import { getLocalShell } from '../../../../src/engine/run-context.ts';
+import { getLocalShell } from '../../../../src/engine/context/run-context.ts';
 import { valueOrDefault } from '../../../../src/model/query-result.ts';
 import { pollGuestAndHaState, readGuestAndHaState } from '../../../../src/stages/pve/discovery/observe-guests.ts';
 import { EngineHarness } from '../../../engine/harness.ts';

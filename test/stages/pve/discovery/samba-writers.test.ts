@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RunContext } from '../../../../src/engine/run-context.ts';
+import type { RunContext } from '../../../../src/engine/context/run-context.ts';
 import { listAwaitedWriters, readSambaWriters } from '../../../../src/stages/pve/discovery/samba-writers.ts';
 import { createAnsweringHost } from '../../../support/answering-host.ts';
 

@@ -1,4 +1,4 @@
-import type { Obstacle } from '../../../../src/engine/safety/obstacles.ts';
+import type { Obstacle } from '../../../../src/engine/disruptions/obstacles.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
 import {
   change,

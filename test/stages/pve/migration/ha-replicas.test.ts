@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { StepNotAllowedError } from '../../../../src/engine/steps/transient-errors.ts';
+import { StepNotAllowedError } from '../../../../src/engine/errors/transient-errors.ts';
 import {
   assertGuestsHaveReachedReplicas,
   assertNoHaGuestIsSyncing,

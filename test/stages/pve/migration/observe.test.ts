@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
-import { getHostShell } from '../../../../src/engine/run-context.ts';
+import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { valueOrDefault } from '../../../../src/model/query-result.ts';
 import { readPmxcfsVersion } from '../../../../src/stages/pve/discovery/polling.ts';

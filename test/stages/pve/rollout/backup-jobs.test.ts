@@ -4,7 +4,7 @@ import { knownValue } from '../../../../src/model/query-result.ts';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import { waitForJobOnNode, yieldRebootToBackupJobs, yieldTurnToBackupJobs } from '../../../../src/stages/pve/rollout/backup-jobs.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../../builders/plans.ts';
-import { BackupSite, backupTask, type BackupSiteOptions } from '../../../engine/safety/backup-site.ts';
+import { BackupSite, backupTask, type BackupSiteOptions } from '../../../engine/backup-jobs/backup-site.ts';
 import { buildChangeEvent, buildTurnEnd, obstacle, stoppedVm } from './turn-events.ts';
 import { forRollback } from '../../../builders/run-spec.ts';
 import type { Rollback } from '../../../../src/model/run/rollback.ts';

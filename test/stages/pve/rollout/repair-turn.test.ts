@@ -1,7 +1,7 @@
 /** `repair-turn-runs.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RunContext } from '../../../../src/engine/run-context.ts';
+import type { RunContext } from '../../../../src/engine/context/run-context.ts';
 import type { NodeFacts } from '../../../../src/model/cluster/node.ts';
 import { buildNodeStepId, type NodeStepKind, type Step } from '../../../../src/model/plan/step.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
@@ -11,7 +11,7 @@ import { addRepairProgress, isLastBeforeRepair, waitUntilRepairMayContinue } fro
 import { clusterState, node } from '../../../builders/cluster.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import { bad, buildBadKernelWorld, good } from '../rollback/bad-kernel.ts';
-import { applyRunSpec } from '../../../../src/engine/lifecycle/set-up-run.ts';
+import { applyRunSpec } from '../../../../src/engine/run-spec/set-up-run.ts';
 import { specifyIntervention } from '../../../../src/model/run/run-spec.ts';
 
 const kernel: Rollback = { kind: 'kernel', node: 'pve2', from: bad, to: good, rejects: [] };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { StepNotAllowedError } from '../../../../src/engine/steps/transient-errors.ts';
+import { StepNotAllowedError } from '../../../../src/engine/errors/transient-errors.ts';
 import { PauseError } from '../../../../src/model/run/pause.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UnreadableStateError } from '../../../../src/engine/steps/transient-errors.ts';
+import { UnreadableStateError } from '../../../../src/engine/errors/transient-errors.ts';
 import { patchRunStages } from '../../../../src/stages/index.ts';
 import { withLrmDeadlockRecovery } from '../../../../src/stages/pve/steps/lrm-deadlock.ts';
 import { buildMachineStep, buildPackageSet } from '../../../builders/plans.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../../src/config/schema.ts';
-import { startOrResumeRun } from '../../../../src/engine/lifecycle/start-or-resume.ts';
+import { startOrResumeRun } from '../../../../src/engine/start-and-resume/start-or-resume.ts';
 import { patchRunStages } from '../../../../src/stages/index.ts';
 import { SimAgent } from '../../../../sim/runtime/agent.ts';
 import type { SimDisk } from '../../../../sim/runtime/store.ts';

@@ -1,12 +1,12 @@
 /** Keeps withheld versions from the apt calls of an `update` command. */
 import { readPackageState, readPinnedSimulation } from '../../../../clients/apt/package-state.ts';
-import { getHostShell, type RunContext } from '../../../../engine/run-context.ts';
-import { unwrapQueryResultOrThrow } from '../../../../engine/steps/transient-errors.ts';
+import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
+import { unwrapQueryResultOrThrow } from '../../../../engine/errors/transient-errors.ts';
 import { emptyPackageSet, type WithheldVersion } from '../../../../model/packages/package-set.ts';
 import type { MachineStep } from '../../../../model/plan/step.ts';
 import { readWithheldVersions } from '../../../debian/pending-packages.ts';
 import { hasApprovalPin, listUpdateCommandPins, pinToOwnChanges } from '../../../../model/packages/approved-versions.ts';
-import { findMachinePlan } from '../../../../engine/machines/turn-updates.ts';
+import { findMachinePlan } from '../../../../engine/turns/turn-updates.ts';
 
 /** Returns the pins that apply to the command now. They include the updates for which apt would otherwise remove a rejected package. */
 export async function readAptPins(step: MachineStep, context: RunContext): Promise<readonly WithheldVersion[]> {

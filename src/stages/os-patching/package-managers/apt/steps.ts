@@ -8,8 +8,8 @@ import { stripArchitecture, emptyPackageSet } from '../../../../model/packages/p
 import { PauseError, type PauseCode } from '../../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../../model/plan/step.ts';
-import { getHostShell, type RunContext } from '../../../../engine/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../../engine/steps/step-handler.ts';
+import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
+import { createPauseOnTimeoutHandler } from '../../../../engine/context/step-handler.ts';
 import { createPackageCleanUpHandler } from '../../../debian/clean-up.ts';
 import { createAptRefreshHandler } from '../../../debian/refresh-and-download.ts';
 import { createAptUpgradeHandler } from '../../../debian/upgrade.ts';

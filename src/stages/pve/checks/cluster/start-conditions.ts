@@ -1,6 +1,6 @@
 /** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
-import { listClosedWindowFindings } from '../../../../engine/safety/time-left.ts';
+import { listClosedWindowFindings } from '../../../../engine/maintenance-windows/time-left.ts';
 import { buildReadFailureFinding, type PreflightCheck } from '../check-context.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
 import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../../../../model/cluster/hold.ts';

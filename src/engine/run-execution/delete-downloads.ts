@@ -1,0 +1,27 @@
+/**
+ * Deletes the downloaded packages of the machines that a run has upgraded and verified. This is not a step: it disrupts nothing, needs no
+ * approval and cannot fail a machine. Whatever it misses goes after the machine's next upgrade.
+ */
+import type { RunEventPayload } from '../../model/run/event.ts';
+import { hasTurnFailed } from '../outcome/outcome.ts';
+import type { RunContext } from '../context/run-context.ts';
+import { runOrReturnSkipReason } from '../errors/failures.ts';
+import { catchTransientError } from '../errors/transient-errors.ts';
+import { findDoubt } from '../turns/remaining-work.ts';
+
+/** Returns a warning for each machine on which this has failed. */
+export async function deleteDownloads(context: RunContext): Promise<readonly RunEventPayload<'warned'>[]> {
+  const { runtime } = context;
+  const state = context.state();
+  const upgraded = state.nodesDone.filter((turn) => turn.packages > 0 && !hasTurnFailed(turn) && findDoubt(turn.node, state) === undefined);
+  const warnings = upgraded.map(async ({ node, stage }): Promise<readonly RunEventPayload<'warned'>[]> => {
+    const owner = stage === undefined ? runtime.stages.nodes : runtime.stages.later.find(({ name }) => name === stage);
+    const failure = await runOrReturnSkipReason(node, runtime, () =>
+      catchTransientError(async () => owner?.deleteDownloads?.(node, context)),
+    );
+    if (failure === undefined) return [];
+    const headline = `its downloaded packages were not deleted: ${failure instanceof Error ? failure.message : failure.why}`;
+    return [{ subject: node, headline, advice: 'proxroll tries again after its next update' }];
+  });
+  return (await Promise.all(warnings)).flat();
+}

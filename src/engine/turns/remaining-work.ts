@@ -1,0 +1,60 @@
+import type { MachineStep } from '../../model/plan/step.ts';
+import { buildMachineStepId, getSiblingStepId } from './step-ids.ts';
+import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
+import type { Cause } from '../../model/run/cause.ts';
+
+/** Describes the work that the machine's steps left undone without failing, such as an `update` command that declined to update. */
+export function listRemainingWorkNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly Cause[] {
+  return warnings
+    .filter(({ subject, isRemainingWork }) => subject === machine && isRemainingWork === true)
+    .map(({ headline, advice }) => ({ code: 'work.remaining', headline, advice }));
+}
+
+/** Describes the rejected versions that the machine got during its upgrade. Its turn has failed if there are any. */
+export function listRejectedInstallNotes(machine: string, { warnings }: Pick<RunState, 'warnings'>): readonly Cause[] {
+  return warnings
+    .filter(({ subject, isRejectedInstall }) => subject === machine && isRejectedInstall === true)
+    .map(({ headline, advice }) => ({ code: 'version.rejected', headline, advice }));
+}
+
+/** Returns the warning with which a verification has called the machine neither healthy nor broken. */
+export function findDoubt(machine: string, { warnings }: Pick<RunState, 'warnings'>): RunState['warnings'][number] | undefined {
+  return warnings.find(({ subject, isDoubt }) => subject === machine && isDoubt === true);
+}
+
+/** Returns true if the machine received no packages, was not restarted, and its `update` command declined to update or was not run. */
+export function wasOnlyWorkLeftUndone(
+  { node, packages, rebooted, ranUpdateCommand }: MachinePatchOutcome,
+  state: Pick<RunState, 'warnings'>,
+): boolean {
+  return packages === 0 && !rebooted && ranUpdateCommand !== true && listRemainingWorkNotes(node, state).length > 0;
+}
+
+/** The result that the step of a failed `update` command journals if the machine's turn goes on to its verification. */
+export const failedUpdateDetail = 'failed';
+
+/** Returns true if the `update` command of this step's machine has failed, and the turn has gone on nonetheless. */
+export function hasUpdateCommandFailed(step: MachineStep, { steps }: Pick<RunState, 'steps'>): boolean {
+  const update = steps.get(getSiblingStepId(step, 'update-app'));
+  return update?.status === 'done' && update.detail === failedUpdateDetail;
+}
+
+/** The result that the step of an `update` command journals if the command found nothing to update. */
+export const unchangedUpdateDetail = 'unchanged';
+
+/** Returns true if the machine's `update` command has succeeded and said that it changed nothing. */
+export function hasUpdateCommandChangedNothing(machine: string, state: Pick<RunState, 'steps'>): boolean {
+  return hasUpdateResult(machine, unchangedUpdateDetail, state);
+}
+
+/** Returns true if the machine's `update` command has updated some applications, and declined to update others. */
+export function hasUpdateCommandRunPartly(machine: string, state: Pick<RunState, 'steps'>): boolean {
+  return hasUpdateResult(machine, 'partial', state);
+}
+
+function hasUpdateResult(machine: string, detail: string, { steps }: Pick<RunState, 'steps'>): boolean {
+  return ['guests', 'machines'].some((stage) => {
+    const update = steps.get(buildMachineStepId(stage, machine, 'update-app'));
+    return update?.status === 'done' && update.detail === detail;
+  });
+}

@@ -1,0 +1,45 @@
+/** Lists what a machine's turn installs, with its `update` command as one of the updates, and which of that may have broken it. */
+import { describeCommandAsUpdate, updateCommandName } from '../../model/packages/failed-sets.ts';
+import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
+import type { MachinePlan } from '../../model/plan/plan.ts';
+import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { getSiblingStepId } from './step-ids.ts';
+import { hasUpdateCommandChangedNothing, hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
+import { findWave } from '../journal/turn-waves.ts';
+
+export function findMachinePlan(machine: string, { plan }: Pick<RunState, 'plan'>): MachinePlan | undefined {
+  return plan?.machines?.find(({ node }) => node === machine);
+}
+
+/** A new package is left out. It is only ever installed for an upgraded one, and the fixed version of that one may need it. */
+export function listTurnUpdates(turn: Pick<MachinePlan, 'set' | 'steps'>): readonly PackageChange[] {
+  const command = findPlannedUpdateCommand(turn);
+  const upgrades = turn.set?.changes.filter(({ from }) => from !== undefined) ?? [];
+  return command === undefined ? upgrades : [...upgrades, describeCommandAsUpdate(command)];
+}
+
+/** Returns true if the `update` command has failed, whether or not the turn went on. */
+export function hasCommandOfTurnFailed({ steps: [step] }: MachinePlan, state: RunState): boolean {
+  return step !== undefined && (hasUpdateCommandFailed(step, state) || state.failedWith.has(getSiblingStepId(step, 'update-app')));
+}
+
+/** A command is no suspect if the turn did not get to it, or if it declined or changed nothing. */
+export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readonly PackageChange[] {
+  const { node, steps } = turn;
+  const hasRun = steps.some(({ id, updateCommand }) => updateCommand !== undefined && state.steps.get(id)?.status === 'done');
+  const hasChanged = hasRun && !hasUpdateCommandChangedNothing(node, state) && listRemainingWorkNotes(node, state).length === 0;
+  const isCommandSuspected = hasChanged || hasCommandOfTurnFailed(turn, state);
+  return listTurnUpdates(turn).filter(({ name }) => name !== updateCommandName || isCommandSuspected);
+}
+
+/** Returns the first of the turn's updates that apt's error names, if that error has led to a rollback. */
+export function findFailedPackage(turn: MachinePlan, { failedWith, waves }: RunState): string | undefined {
+  const [step] = turn.steps;
+  if (step === undefined || !failedWith.has(getSiblingStepId(step, 'upgrade'))) return undefined;
+  const output = findWave({ waves }, 'undo', turn.node)?.failed?.causes?.[0].evidence ?? '';
+  const names = listTurnUpdates(turn).map(({ name }) => stripArchitecture(name));
+  // An error may name the guest, which is often named after one of its packages.
+  const words = output.replaceAll(turn.node, '').split(/[\s:,()]+/);
+  return words.find((word) => names.includes(word));
+}

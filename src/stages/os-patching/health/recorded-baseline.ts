@@ -1,0 +1,82 @@
+/** Converts between the lists that a machine's `look` step stores and the baseline that the engine compares for the rest of the run. */
+import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { MachinePlan } from '../../../model/plan/plan.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { shellProbe, type MachineBaseline, type NodeResourceUse, type ServedResources } from '../../../model/run/health.ts';
+import { findDoubt } from '../../../engine/turns/remaining-work.ts';
+import { ignoredUnitPattern } from '../../../model/health/systemd-units.ts';
+import { parseWorkload, type Workload } from '../../../model/health/workload.ts';
+
+/**
+ * Records what is running on a machine, as lists of names under keys such as `services` or `ports`. A key is absent if its list could not
+ * be read.
+ */
+export interface MachineHealthBaseline {
+  readonly [what: string]: readonly string[];
+}
+
+/** The list `lasting` has the ports, mounts and containers that come up by themselves, as keys such as `mounts /srv`. */
+export function buildAutostartKey(what: string, name: string): string {
+  return `${what} ${name}`;
+}
+
+/** Releases up to 0.7.0 stored only names. */
+export function listBaselineWorkloads(baseline: MachineHealthBaseline): readonly Workload[] {
+  const { workloads, services = [], containers = [], failed = [], lasting = [] } = baseline;
+  if (workloads !== undefined) return workloads.map(parseWorkload);
+  const service = { kind: 'service', startMode: 'boot', state: 'running', restarts: 0 } as const;
+  return [
+    ...services.filter((name) => !ignoredUnitPattern.test(name)).map((name) => ({ ...service, name })),
+    ...failed.map((name): Workload => ({ ...service, name, state: 'failed' })),
+    ...containers.map((name): Workload => ({
+      ...service,
+      kind: 'container',
+      name,
+      startMode: lasting.includes(buildAutostartKey('containers', name)) ? 'boot' : 'manual',
+    })),
+  ];
+}
+
+export function getRecordedLists(step: MachineStep, context: RunContext): MachineHealthBaseline {
+  return (getStepRecoveryData(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineHealthBaseline;
+}
+
+export function getRecordedBaseline({ node: title, steps: [step] }: MachinePlan, context: RunContext): MachineBaseline | undefined {
+  if (step === undefined) return undefined;
+  const lists = getRecordedLists(step, context);
+  const { answers = [], addresses, failed, mounts = [], lasting = [], resolves, workloads } = lists;
+  return {
+    title,
+    probes: [shellProbe, ...answers],
+    ...omitUndefined({ guest: step.guest, uid: step.guestUid, address: addresses?.[0] }),
+    system: {
+      mounts: mounts.filter((path) => lasting.includes(buildAutostartKey('mounts', path))),
+      // The doubt about a machine's services has been reported, and must not come back as damage.
+      ...omitUndefined({
+        failedUnits: findDoubt(title, context.state()) === undefined ? failed : undefined,
+        workloads,
+        resolvedName: resolves?.[0],
+      }),
+    },
+    ...parseServedResources(lists),
+  };
+}
+
+/** Each entry is stored as `NAME on NODE`, such as `files on pve2`. */
+const separator = ' on ';
+
+export function formatServedResources({ storages, shares, qdeviceNodes }: ServedResources): MachineHealthBaseline {
+  const format = ({ name, node }: NodeResourceUse): string => `${name}${separator}${node}`;
+  return omitUndefined({ storages: storages?.map(format), shares: shares?.map(format), qdeviceNodes });
+}
+
+export function parseServedResources({ storages = [], shares = [], qdeviceNodes }: MachineHealthBaseline): ServedResources {
+  const parse = (entry: string): NodeResourceUse => {
+    const index = entry.lastIndexOf(separator);
+    return { name: entry.slice(0, index), node: entry.slice(index + separator.length) };
+  };
+  return { storages: storages.map(parse), shares: shares.map(parse), ...omitUndefined({ qdeviceNodes }) };
+}

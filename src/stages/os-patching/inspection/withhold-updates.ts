@@ -1,0 +1,139 @@
+/**
+ * Keeps from a guest or another machine what is rejected for it, what has broken others, and what only a broken repository offers.
+ *
+ * These pins are decided while planning, and each kind has its own end:
+ * - A part of a set that was rolled back waits until it passes a retry or has a new version (`model/packages/failed-sets.ts`).
+ * - A version that has broken several machines waits until their damage or their rejections end (`gates/run-control/failure-limit.ts`).
+ * - What only a broken repository offers waits until a refresh succeeds.
+ */
+import type { HostShell } from '../../../clients/core/command.ts';
+import { readCachedCves } from '../../../engine/cves/pending-cves.ts';
+import { readInventory } from '../../../engine/inventory/inventory-file.ts';
+import { readMachineRecords } from '../../../engine/records/record-store.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import {
+  findVersionsAtFailureLimit,
+  getFailureLimit,
+  getVersionKey,
+  isRejectionOfGoneGuest,
+  listFixesOnTrial,
+} from '../../../gates/run-control/failure-limit.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { markChangesNamingCves } from '../../../model/cves/security-selection.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import {
+  describeCommandAsUpdate,
+  findRejectedUpdate,
+  listRetryChoices,
+  omitInstalledRejections,
+  omitSetsWithCulprit,
+  updateCommandName,
+  wasLeftInstalled,
+} from '../../../model/packages/failed-sets.ts';
+import {
+  stripArchitecture,
+  type PackageChange,
+  type PackageSet,
+  type WithheldUpdate,
+  type WithheldVersion,
+} from '../../../model/packages/package-set.ts';
+import { findRejection, getRejectionScope, listAutomaticRejections, type Rejection } from '../../../model/packages/rejection.ts';
+import { findMatchingPin, listWithheldVersions } from '../../../model/packages/withheld.ts';
+import { planUpdateCommand } from '../../../model/plan/update-command.ts';
+import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
+import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import type { StateStore } from '../../../ports/store.ts';
+import type { MachineToPatch } from '../machine/machine.ts';
+import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
+
+/** What earlier runs and refreshes have learned. It is read once for all machines. */
+export interface PatchHistory {
+  readonly records: readonly MachineRecord[];
+  readonly rejections: readonly Rejection[];
+  readonly versionsAtFailureLimit: ReadonlyMap<string, readonly string[]>;
+}
+
+export async function readPatchHistory(store: StateStore, cluster: ClusterState): Promise<PatchHistory> {
+  const records = await readMachineRecords(store, cluster);
+  const rejections = (cluster.rejections?.known === true ? cluster.rejections.value : []).filter(
+    (one) => !isRejectionOfGoneGuest(one, records),
+  );
+  // A guest that was repaired with the version installed no longer speaks against it. The refresh that saw the repair also shows that.
+  const inventory = rejections.some(wasLeftInstalled) ? valueOrDefault(await readInventory(store), undefined) : undefined;
+  const counted = rejections.flatMap((one) => {
+    const offered = inventory?.rows.find(({ vmid }) => String(vmid) === one.machine)?.reading?.updates;
+    return offered === undefined ? one : omitInstalledRejections([one], offered);
+  });
+  return { records, rejections, versionsAtFailureLimit: findVersionsAtFailureLimit(records, counted) };
+}
+
+export interface WithholdingInput extends Pick<Runtime, 'ports' | 'config'> {
+  readonly machine: MachineToPatch;
+  readonly hostShell: HostShell;
+  readonly history: PatchHistory;
+}
+
+/**
+ * @param offered - What the package manager would install without pins.
+ * @param simulate - Returns what it installs with these pins.
+ * @throws ShellError if the machine does not respond.
+ */
+export async function withholdUpdates(
+  offered: PackageSet,
+  simulate: (pins: readonly WithheldVersion[]) => Promise<QueryResult<PackageSet>>,
+  input: WithholdingInput,
+): Promise<QueryResult<PackageSet>> {
+  const { machine, hostShell, history, ports } = input;
+  const { update, upgrade } = machine.settings;
+  const brokenRepositories = upgrade === 'command' ? undefined : findMachineRecord(history.records, machine.title)?.brokenRepositories;
+  const unusable = await readBrokenRepositoryPins(offered.changes, brokenRepositories, hostShell);
+  if (!unusable.known) return unusable;
+  const scope = getRejectionScope({ name: machine.title, ...omitUndefined({ through: machine.guest }) });
+  const manual = history.rejections.filter(({ automatic }) => automatic !== true);
+  const automatic = omitSetsWithCulprit(
+    omitInstalledRejections(listAutomaticRejections(scope, history.rejections), offered.changes),
+    (member) => findRejection(manual, scope, member.package, member.version) !== undefined,
+  );
+  const command = update === undefined ? undefined : describeCommandAsUpdate(planUpdateCommand(update));
+  const changelogs = automatic.length === 0 ? [] : await readCachedCves(ports.store, machine.title, offered.changes);
+  const updates = markChangesNamingCves(offered, changelogs)
+    .changes.concat(command ?? [])
+    .filter(({ name, to }) => findRejection(manual, scope, name, to) === undefined);
+  const others = [...listFailedElsewherePins(updates, input), ...unusable.value];
+  for (const { withheld, fixes } of listRetryChoices(automatic, updates, ports.clock.now())) {
+    const pins = [...listWithheldVersions({ machine: scope, rejections: [...manual, ...withheld] }), ...others];
+    const allowed = await simulate(pins.filter((pin) => pin.package !== updateCommandName));
+    if (fixes.length > 0 && !fixes.some((fix) => allowed.known && findRejectedUpdate(fix, allowed.value.changes) !== undefined)) continue;
+    const withheldCommand = command && findWithheldCommand(command, pins, input);
+    return mapQueryResult(allowed, (set) => ({ ...set, ...omitUndefined({ withheldCommand, brokenRepositories }) }));
+  }
+  throw new Error('the last choice must try no fix');
+}
+
+/** A command that the approved plan left out stays out, because the approval would not cover the run otherwise. */
+function findWithheldCommand(
+  command: PackageChange,
+  pins: readonly WithheldVersion[],
+  { machine, config }: WithholdingInput,
+): WithheldUpdate | undefined {
+  const pin = findMatchingPin(pins, command);
+  if (pin !== undefined) return { ...command, cause: pin.cause, reason: pin.reason };
+  return config.spec?.approval?.versions?.get(machine.title)?.withheldCommand && { ...command, cause: 'not-approved', reason: '' };
+}
+
+/** These recipes update another application in each guest. */
+const genericRecipes: readonly (string | undefined)[] = ['community-scripts', 'docker-compose'];
+
+/** The machines that a version has broken are exempt, because their own retries show whether it is to blame. */
+function listFailedElsewherePins(updates: readonly PackageChange[], { machine, history }: WithholdingInput): readonly WithheldVersion[] {
+  const onTrial = listFixesOnTrial(updates, history.records);
+  return updates.flatMap((update): readonly WithheldVersion[] => {
+    const broken = history.versionsAtFailureLimit.get(getVersionKey(update));
+    if (broken === undefined || broken.includes(machine.title)) return [];
+    if (onTrial.includes(update) && broken.length === getFailureLimit(false)) return [];
+    if (update.name === updateCommandName && genericRecipes.includes(findRecipeCall(machine.settings.update ?? '')?.name)) return [];
+    return [{ package: stripArchitecture(update.name), version: update.to, cause: 'failed-elsewhere', reason: formatShortList(broken) }];
+  });
+}

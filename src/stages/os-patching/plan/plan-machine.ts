@@ -1,0 +1,316 @@
+/**
+ * Plans the steps for patching a guest or another machine: upgrading its packages, restarting it if necessary, and verifying the result.
+ * This file performs no I/O.
+ */
+import { toSelectableGuest } from '../../../model/guests/selector.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { Config } from '../../../config/schema.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import type { QueryResult } from '../../../model/query-result.ts';
+import { rebootAlwaysReason, formatManualRestartAdvice } from '../../../model/restart-need.ts';
+import { formatBytes, pluralize } from '../../../model/text/format.ts';
+import { getGuestUid, type GuestFacts } from '../../../model/guests/guest.ts';
+import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
+import type { StorageDependentGuest, MachineStep, PackageManager } from '../../../model/plan/step.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
+import type { PlannedMachine } from '../../../engine/context/runtime.ts';
+import { getMachineId, type MachineToPatch } from '../machine/machine.ts';
+import { planUpdateCommand } from '../../../model/plan/update-command.ts';
+import { listPackageNotes } from '../../../model/packages/rejection-text.ts';
+import { describePackageCount } from '../../../model/plan/package-changes.ts';
+import { describeRestartCauses } from '../../../model/plan/possible-restarts.ts';
+import { lacksChecksForRollback, listCommandOnlyNotes } from '../machine/command-only.ts';
+import { allowsAutomaticRollback } from '../../../gates/rollback/rollback.ts';
+import { listComposeEngineUpdates } from './container-engine.ts';
+import type { Protection } from './protection.ts';
+import { listRestartCauses, type RestartCauseFacts } from '../restart-need/restart-causes.ts';
+import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
+import { hasFailedBefore } from '../../../gates/run-control/failure-limit.ts';
+import { listTurnUpdates } from '../../../engine/turns/turn-updates.ts';
+import type { ReclaimableSpace } from '../../../model/plan/planning-record.ts';
+import { toSkipFields } from '../../../model/plan/skip-causes.ts';
+import { getPackageStepName, type PackageStepName } from '../../../model/packages/package-manager.ts';
+import type { MachineStageName, MachineStepName } from '../../../model/plan/machine-steps.ts';
+import { findDriverByName } from '../package-managers/index.ts';
+import { filterPackagesNeedingRestart, isKernelImagePackage } from '../restart-need/restart-reasons.ts';
+
+/**
+ * Returns the reasons why the machine will need a restart after its upgrade. The list is empty if no restart is needed.
+ *
+ * @param due The reasons why the machine already needs a restart before the upgrade.
+ */
+export function listMachineRestartReasons(
+  { changes }: PackageSet,
+  due: readonly string[],
+  kind: GuestFacts['kind'] | undefined,
+  kernels: readonly string[] = [],
+  loadedDrivers: readonly string[] = [],
+): readonly string[] {
+  const fresh = filterPackagesNeedingRestart(
+    changes.map(({ name }) => stripArchitecture(name)),
+    kind,
+    kernels,
+    loadedDrivers,
+  );
+  return [...(fresh.length === 0 ? [] : [`new ${fresh.join(', ')}`]), ...due];
+}
+
+type StepWord =
+  | PackageStepName<'upgrade'>
+  | 'look'
+  | 'precheck'
+  | 'free-space'
+  | 'fetch'
+  | 'snapshot'
+  | 'vzdump'
+  | 'drop-backup'
+  | 'update-app'
+  | 'agent'
+  | 'agent-device'
+  | 'restart'
+  | 'clean-up'
+  | 'prove'
+  | 'drop-snapshot';
+
+export interface MachinePlanInput extends RestartCauseFacts, Protection {
+  readonly tool: PackageManager;
+  /** The reasons why the machine already needs a restart before the upgrade. */
+  readonly restart: readonly string[];
+  /** The installed packages that contain a kernel. */
+  readonly kernels: readonly string[];
+  /** The packages whose kernel driver is loaded. */
+  readonly loadedDrivers?: readonly string[];
+  /** False if a security fix alone does not make the machine restart. */
+  readonly restartsForFixes?: boolean;
+  /** The reasons why other machines depend on this machine, such as `it is a DNS server`. */
+  readonly needed: readonly string[];
+  /** True if the cluster's quorum device runs on this machine. */
+  readonly isVoting?: boolean;
+  /** The number of the group in which the machine is patched. Groups with lower numbers are patched first. */
+  readonly wave: number | undefined;
+  /** True for a VM that lacks the QEMU guest agent. The agent is set up when the VM is next restarted. */
+  readonly lacksAgent?: boolean;
+  readonly isUnattended?: boolean;
+  /** What to do if unattended-upgrades is active on the machine. */
+  readonly unattended?: Config['unattended_upgrades'];
+  /** The `clean_up` setting, which selects the packages to remove after the upgrade. */
+  readonly cleanUp?: Config['clean_up'];
+  readonly reclaimable?: ReclaimableSpace;
+}
+
+/** Additional steps that a stage inserts into the standard sequence for patching a machine. */
+export interface StageSpecificPatchStepsByPhase {
+  /** These steps run before anything is changed. */
+  readonly before?: readonly StageSpecificPatchStep[];
+  readonly afterUpgrade?: readonly StageSpecificPatchStep[];
+  readonly afterRestart?: readonly StageSpecificPatchStep[];
+  readonly afterVerification?: readonly StageSpecificPatchStep[];
+}
+
+export interface StageSpecificPatchStep {
+  readonly shortKind: MachineStepName;
+  readonly why: string;
+  readonly handler: MachineStepHandler;
+  readonly dependants?: readonly StorageDependentGuest[];
+}
+
+/** Plans the steps that patch one machine. Returns `undefined` if it has no updates to install, no `update` command and needs no restart. */
+export function planMachinePatching(
+  stage: MachineStageName,
+  machine: MachineToPatch,
+  {
+    tool,
+    pending,
+    restart,
+    kernels,
+    loadedDrivers,
+    snapshot,
+    withoutSnapshot,
+    hasExternalSnapshots,
+    backup,
+    needed,
+    restartsForFixes = true,
+    isVoting = false,
+    cleanUp = 'none',
+    reclaimable,
+    lacksAgent = false,
+    isUnattended = false,
+    unattended = 'leave',
+    wave = needed.length === 0 ? undefined : 0,
+    unreadChangelogs = [],
+    rebootRequesters = [],
+  }: MachinePlanInput,
+  steps: Readonly<Record<StepWord, MachineStepHandler>>,
+  { before = [], afterUpgrade = [], afterRestart = [], afterVerification: afterProof = [] }: StageSpecificPatchStepsByPhase = {},
+): PlannedMachine | undefined {
+  const { guest, title: node, settings } = machine;
+  const updateCommand =
+    settings.update === undefined || pending.withheldCommand !== undefined ? undefined : planUpdateCommand(settings.update);
+  const changesSoftware = !isEmptyPackageSet(pending) || updateCommand !== undefined;
+  const engineUpdates = listComposeEngineUpdates(settings.update, pending);
+  const required = [
+    ...listMachineRestartReasons(pending, restart, guest?.kind, kernels, loadedDrivers),
+    ...(findDriverByName(tool)?.restartsServices === false && engineUpdates.length > 0 ? [`new ${engineUpdates.join(', ')}`] : []),
+  ];
+  const isRequested = settings.reboot === 'always' && changesSoftware && required.length === 0;
+  const due = isRequested ? [rebootAlwaysReason] : required;
+  const blocker = findRestartBlocker(machine);
+  const mayRestart = blocker === undefined;
+  const reasons = mayRestart ? due : [];
+  if (!changesSoftware && reasons.length === 0) return undefined;
+  const getsAgent = lacksAgent && reasons.length > 0;
+  const removesUnattended = isUnattended && unattended === 'remove';
+  const commandOnly = settings.upgrade === 'command' ? { isCommandOnly: true as const } : undefined;
+  const cleansUp =
+    tool === 'apt' && commandOnly === undefined && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
+  const causes = due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
+  const restartCauses = causes.filter(({ kind }) => restartsForFixes || (kind !== 'security-fix' && kind !== 'unread-changelog'));
+  const fixes = causes.filter(({ kind }) => kind === 'security-fix');
+  const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
+  const notes = [
+    ...(lateReason === undefined || (mayRestart && restartsForFixes) ? [] : [`will need a restart ${lateReason}`]),
+    ...(updateCommand === undefined ? [] : ['the plan cannot show what the configured update command will change']),
+    ...(updateCommand === undefined ? [] : listCommandOnlyNotes(machine)),
+    ...listPackageNotes(pending),
+    ...(needed.length === 0 ? [] : [`patched separately from other machines, because ${needed.join(', ')}`]),
+    ...(reclaimable === undefined
+      ? []
+      : [`its disk is too full, so ${formatBytes(reclaimable.cacheBytes)} of downloaded packages will be deleted first`]),
+    ...(getsAgent ? ['the guest agent will be installed'] : []),
+    ...(isUnattended
+      ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
+      : []),
+  ];
+  const extraStep = ({ shortKind: word, why, handler, dependants }: StageSpecificPatchStep): MachineStep => {
+    return {
+      ...createMachineStep(stage, node, word, handler, why),
+      ...getMachineId(machine),
+      ...omitUndefined({ guestUid: guest && getGuestUid(guest), plannedGuest: guest && toSelectableGuest(guest) }),
+      ...(dependants === undefined ? {} : { dependants }),
+    };
+  };
+  const step = (word: keyof typeof steps, why: string, more: Partial<MachineStep> = {}): MachineStep => {
+    return { ...extraStep({ shortKind: word, why, handler: steps[word] }), ...more };
+  };
+  const restartStep = (why: string) =>
+    step('restart', why, { ...(isVoting ? { isVoting } : {}), ...(tool === 'apt' ? {} : { packageManager: tool }), ...commandOnly });
+  const mayRollBack = snapshot && allowsAutomaticRollback(settings.snapshot) && changesSoftware && !lacksChecksForRollback(settings);
+  const backupSteps = backup === undefined || !changesSoftware ? [] : [step('vzdump', `to ${backup.storage}`, { backup })];
+  const commandSteps =
+    updateCommand === undefined ? [] : [step('update-app', updateCommand.summary, { updateCommand, packageManager: tool, ...commandOnly })];
+  const restartsBeforeCommand = engineUpdates.length > 0 && reasons.length > 0;
+  const changes = [
+    ...(isEmptyPackageSet(pending) ? [] : [describePackageCount(pending)]),
+    ...(updateCommand === undefined ? [] : [`update command (${updateCommand.summary})`]),
+  ];
+  // An empty package set stays in the plan if it records withheld or skipped updates, because the report would otherwise not mention those updates.
+  const hasSet =
+    !isEmptyPackageSet(pending) ||
+    (pending.withheld ?? pending.withheldCommand ?? pending.brokenRepositories) !== undefined ||
+    (updateCommand !== undefined && pending.skipped !== undefined);
+  return {
+    stage,
+    node,
+    ...(reasons.length === 0 ? {} : { restart: reasons.join('; ') }),
+    ...(wave === undefined ? {} : { wave }),
+    ...(needed.length === 0 ? {} : { alone: true }),
+    ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
+    ...(mayRollBack ? { mayRollBack } : {}),
+    ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('required by the upgrade') } : {}),
+    ...(mayRestart && restartCauses.length > 0 ? { restartCauses } : {}),
+    precheck: step('precheck', "checking the guest's health; its restart is postponed until its node reboots"),
+    steps: [
+      step('look', 'recording the running services', omitUndefined({ withoutSnapshot })),
+      ...(reclaimable === undefined ? [] : [step('free-space', "emptying apt's download cache")]),
+      ...(tool === 'apt' && !isEmptyPackageSet(pending)
+        ? [step('fetch', 'downloading packages before making any change', { set: pending })]
+        : []),
+      // A server stays in service during its backup, unless that freezes it.
+      ...(backup?.freeze === 'copy' ? [...before.map(extraStep), ...backupSteps] : [...backupSteps, ...before.map(extraStep)]),
+      ...(snapshot && changesSoftware
+        ? [
+            step('snapshot', 'taking a snapshot in case the upgrade breaks something', {
+              rollbackMode: mayRollBack ? 'automatic' : 'manual',
+              ...(hasExternalSnapshots === true ? { hasExternalSnapshots } : {}),
+            }),
+          ]
+        : []),
+      ...(tool === 'other' || isEmptyPackageSet(pending)
+        ? []
+        : [
+            step(getPackageStepName(tool, 'upgrade'), `${pluralize(pending.changes.length, 'package')} pending`, {
+              set: pending,
+            }),
+          ]),
+      ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(extraStep)),
+      ...(restartsBeforeCommand ? [] : commandSteps),
+      ...(getsAgent
+        ? [step('agent', 'installing the guest agent'), step('agent-device', "enabling the guest agent in the VM's options")]
+        : []),
+      ...(reasons.length === 0 ? [] : [restartStep(reasons.join('; '))]),
+      ...(restartsBeforeCommand ? commandSteps : []),
+      ...afterRestart.map(extraStep),
+      ...(cleansUp || removesUnattended ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
+      step('prove', 'checking that all services are back'),
+      ...afterProof.map(extraStep),
+      ...(snapshot && changesSoftware ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
+      ...(backupSteps.length === 0 ? [] : [step('drop-backup', "deleting proxroll's earlier backups, if any, after a successful check")]),
+    ],
+    plannedWork: [
+      ...changes,
+      ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
+      ...(!mayRestart && due.length > 0 ? [`a restart is needed but will be skipped (${due.join('; ')}): ${blocker}`] : []),
+    ],
+    ...(hasSet ? { set: pending } : {}),
+  };
+}
+
+/** Returns why proxroll may not restart the machine, or `undefined` if it may. */
+export function findRestartBlocker(machine: MachineToPatch): string | undefined {
+  if (machine.settings.reboot === 'never') return 'reboot is set to never';
+  return machine.lacksRestartApproval === true ? 'the approved plan does not restart it' : undefined;
+}
+
+/** Explains why a machine for which nothing is planned is not up to date: it needs a restart that it does not get, or that is unknown. */
+export function describeSkippedRestart(
+  machine: MachineToPatch,
+  restart: QueryResult<readonly string[]>,
+  awaitsNextRestart: true | undefined,
+): SkipReason | undefined {
+  if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: 'proxroll updates --refresh' };
+  if (restart.value.length === 0) return undefined;
+  const remedy = formatManualRestartAdvice(machine.title, machine.guest);
+  return {
+    ...toSkipFields({
+      code: 'restart.due',
+      headline: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? 'restart_for_fixes is set to none'}`,
+      advice: remedy,
+    }),
+    remedy,
+    onlyNeedsRestart: true,
+    ...omitUndefined({ awaitsNextRestart }),
+  };
+}
+
+/** Returns whether more than two kernels will be installed. The clean-up always keeps the running kernel and the previous one. */
+function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]): boolean {
+  return (
+    new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => isKernelImagePackage(name, []))).size > 2
+  );
+}
+
+/**
+ * Sorts machines by wave, the group in which they are patched. Within a wave, machines that others depend on come first. A machine that has
+ * failed before goes last among its peers.
+ */
+export function sortMachinesInPatchOrder(
+  machines: readonly PlannedMachine[],
+  records: readonly MachineRecord[],
+): readonly PlannedMachine[] {
+  const failed = new Set(machines.filter((turn) => hasFailedBefore(findMachineRecord(records, turn.node), listTurnUpdates(turn))));
+  const getWave = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
+  const getRank = (turn: PlannedMachine): number => (turn.alone === true ? 0 : 2) + (failed.has(turn) ? 1 : 0);
+  return [...machines].sort((one, other) =>
+    getWave(one) === getWave(other) ? getRank(one) - getRank(other) : getWave(one) - getWave(other),
+  );
+}

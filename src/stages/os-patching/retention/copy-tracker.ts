@@ -1,0 +1,116 @@
+/** Reads a guest's copies from its record and the current run, and journals what happens to them. */
+import { getGuestSettings } from '../../../config/machine-settings.ts';
+import { isRunOver } from '../../../engine/journal/run-state.ts';
+import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
+import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import { listSurplusCopies } from './surplus-copies.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../../model/records/guest-copy.ts';
+import type { MachineRecord } from '../../../model/records/machine-record.ts';
+import type { HealthProblem } from '../../../model/run/health.ts';
+import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
+import { listHeldCopies } from '../../../model/records/held-copies.ts';
+
+declare module '../../../engine/context/per-run-state.ts' {
+  interface PerRunState {
+    isPreviousJournalDamaged?: Promise<boolean>;
+  }
+}
+
+/** The record shows a damaged journal only once a later run has ended. */
+async function isPreviousJournalDamaged(context: RunContext): Promise<boolean> {
+  const { store } = context.runtime.ports;
+  for (const run of (await listRuns(store)).filter((other) => other !== context.state().run).reverse()) {
+    const stored = await readRun(store, run);
+    if (!stored.readable || isRunOver(stored.state)) return !stored.readable;
+  }
+  return false;
+}
+
+export class CopyTracker {
+  /** @param unhealthy - The result of the final health check, which is not in the journal yet. */
+  static async open(title: string, context: RunContext, unhealthy: readonly HealthProblem[] = []): Promise<CopyTracker> {
+    const record = (await readRecordBeforeRun(title, context)) ?? { title };
+    const hasGap = record.copies !== undefined && (await (context.perRun.isPreviousJournalDamaged ??= isPreviousJournalDamaged(context)));
+    return new CopyTracker(hasGap ? { ...record, gapAtMs: context.state().beganAtMs } : record, context, unhealthy);
+  }
+
+  readonly context: RunContext;
+  readonly #before: MachineRecord;
+  readonly #unhealthy: readonly HealthProblem[];
+
+  private constructor(before: MachineRecord, context: RunContext, unhealthy: readonly HealthProblem[]) {
+    this.context = context;
+    this.#before = before;
+    this.#unhealthy = unhealthy;
+  }
+
+  #getRecord(): MachineRecord {
+    return applyRunToRecord(this.#before, { ...this.context.state(), unhealthy: this.#unhealthy });
+  }
+
+  list(): readonly GuestCopy[] {
+    return this.#getRecord().copies ?? [];
+  }
+
+  isHeld(copy: GuestCopy): boolean {
+    return listHeldCopies(this.#getRecord()).some((held) => isSameCopy(held, copy));
+  }
+
+  /**
+   * Lists the copies to delete. Each is tried once in a run, and the run's own snapshot is left to its turn.
+   *
+   * @param ignored - The names of copies that must not take the place of another.
+   */
+  listSurplus(ignored: readonly string[] = []): readonly GuestCopy[] {
+    const { run, copyChecks = [] } = this.context.state();
+    const failed = copyChecks.filter(({ subject, copy }) => subject === this.#before.title && copy.state === 'undeletable');
+    const guest = valueOrDefault(this.context.getClusterState().guests, []).find(({ vmid }) => vmid === this.#before.guest?.vmid);
+    // While the guest's name is unknown, so is the setting of an entry with that name.
+    const keepsSnapshot =
+      guest !== undefined && (guest.name === '' || getGuestSettings(this.context.runtime.config, guest).snapshot === 'keep');
+    const record = this.#getRecord();
+    const copies = record.copies?.filter(({ name = '' }) => !ignored.includes(name));
+    return listSurplusCopies({ ...record, copies }, run, keepsSnapshot).filter(
+      (copy) => (copy.backup !== undefined || copy.run !== run) && !failed.some((check) => isSameCopy(check.copy, copy)),
+    );
+  }
+
+  /** Returns false if a journal since the copy is damaged, so that the guest may have failed unnoticed. */
+  isHistoryComplete({ run, atMs }: CopyCheck): boolean {
+    return run === this.context.state().run || atMs >= (this.#before.gapAtMs ?? 0);
+  }
+
+  /** Returns the copy that the journal of an ended run shows for this guest. */
+  async readCopyOfRun(run: string): Promise<GuestCopy | undefined> {
+    const stored = await readRun(this.context.runtime.ports.store, run);
+    return stored.readable && isRunOver(stored.state) ? findCopyOfTurn(this.#before.title, stored.state) : undefined;
+  }
+
+  /** Journals a copy's state. A problem is a warning only when it begins, because the record keeps it open. */
+  async record(copy: CopyCheck, state: CopyCheck['state'], trouble?: { readonly what: string; readonly remedy: string }): Promise<void> {
+    const { run, atMs, name, backup } = copy;
+    const isNew = this.list().find((known) => isSameCopy(known, copy))?.state !== state;
+    if (!isNew && state !== 'undeletable') return;
+    const problem = trouble && { summary: `${describeCopy(copy)} ${trouble.what}`, nextStep: trouble.remedy };
+    if (isNew && problem !== undefined) await this.warn(problem.summary, problem.nextStep);
+    const check = { run, atMs, state, ...omitUndefined({ name, backup, problem }) };
+    await this.context.record({ type: 'copy.checked', subject: this.#before.title, copy: check });
+  }
+
+  /** The copy of a run that waits for its window reaches the record when the guest's turn ends. */
+  async recordUnconfirmed(copy: CopyCheck, remedy: string): Promise<void> {
+    const stored = await readRun(this.context.runtime.ports.store, copy.run);
+    if (stored.readable && !isRunOver(stored.state)) return;
+    await this.record(copy, 'unconfirmed', { what: "stays, because this node's history does not show that it may be deleted", remedy });
+  }
+
+  async warn(headline: string, advice: string): Promise<void> {
+    const { title: subject } = this.#before;
+    if (this.context.state().warnings.some((warning) => warning.subject === subject && warning.headline === headline)) return;
+    await this.context.record({ type: 'warned', subject, headline, advice });
+  }
+}

@@ -1,0 +1,24 @@
+/** Ends the deletion of a snapshot that Proxmox VE keeps for a VM's TPM. The next snapshot, or a shutdown, makes it deletable. */
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
+import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
+import type { HostedGuest } from '../retention/own-snapshots.ts';
+import { formatSnapshotRemovalCommands } from '../snapshot-repair/snapshot-repair.ts';
+
+/** @param snapshots - proxroll's snapshots of the VM. If an earlier one exists, the owner has been told already. */
+export async function keepSnapshotForTpm(
+  subject: string,
+  { hostShell, guest }: HostedGuest,
+  snapshots: readonly string[],
+  context: RunContext,
+): Promise<StepProbeResult> {
+  const name = getRunSnapshotName(context.state().run);
+  if (snapshots.length === 1)
+    await context.record({
+      type: 'warned',
+      subject,
+      headline: `snapshot ${name} stays until the next one, because Proxmox VE keeps the newest snapshot of a running VM with a TPM on this storage`,
+      advice: `to free its space earlier, shut the VM down, then on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, { kind: 'none' })}`,
+    });
+  return { yes: true, detail: `${name} stays until the next snapshot` };
+}

@@ -1,0 +1,29 @@
+/** Holds what this process has seen while it verifies a machine. A resumed verification begins again. */
+import type { RunContext } from '../../../engine/context/run-context.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getStepStartMs } from '../guest-tasks/guest-jobs.ts';
+import type { HealthVerdict } from './verdict.ts';
+
+interface VerificationProgress {
+  readonly beganMs: number;
+  /** The time spent waiting for the guest's lock, which does not count towards the deadline. */
+  lockedMs: number;
+  verdict: HealthVerdict | undefined;
+  /** The last damage that was seen. It is missing until the machine has answered. */
+  regressions?: readonly string[];
+}
+
+declare module '../../../engine/context/per-run-state.ts' {
+  interface PerRunState {
+    verifications?: Map<string, VerificationProgress>;
+  }
+}
+
+export function getVerificationProgress(step: MachineStep, context: RunContext): VerificationProgress {
+  const all = (context.perRun.verifications ??= new Map<string, VerificationProgress>());
+  // The verification after a rollback has the same id, but a later start.
+  const key = `${step.id} ${getStepStartMs(step, context)}`;
+  const progress = all.get(key) ?? { beganMs: context.runtime.ports.clock.elapsed(), lockedMs: 0, verdict: undefined };
+  all.set(key, progress);
+  return progress;
+}
