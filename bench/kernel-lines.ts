@@ -1,6 +1,6 @@
 /** Counts the real kernel messages in `test/model/kernel-lines/` that would hold a kernel back. */
 import { readdir, readFile } from 'node:fs/promises';
-import { isKernelFault } from '../src/model/cluster/kernel-faults.ts';
+import { isKernelFault } from '../src/model/kernels/kernel-faults.ts';
 import { buildMaxBudget, type Benchmark, type Measurement } from './measurement.ts';
 
 const folder = new URL('../test/model/kernel-lines/', import.meta.url);

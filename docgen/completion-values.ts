@@ -3,7 +3,7 @@
  * It only reads local files and `proxroll config show`, so it never waits for a node.
  */
 import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
-import { stageOptionValues } from '../src/cli/options.ts';
+import { stageOptionValues } from '../src/cli/options/options.ts';
 import { neverDowngradedPatterns } from '../src/stages/pve/rollback/choose-packages.ts';
 import { listCliCommands, type CliCommandInfo } from './command-tree.ts';
 

@@ -1,5 +1,5 @@
 /** Renders docs/json.md from the JSON Schemas of the commands. */
-import { errorCodeMeanings } from '../src/cli/error-codes.ts';
+import { errorCodeMeanings } from '../src/cli/errors/error-codes.ts';
 import { supersededCommands } from '../src/config/old-spellings/names.ts';
 import { schemaFolder } from '../src/model/installation/service-files.ts';
 import { configSchemaComment } from './config-schema.ts';

@@ -1,6 +1,6 @@
 /** Generates the man pages: proxroll(8) from the command tree, and proxroll-config(5) from the schema. */
 import { readFileSync } from 'node:fs';
-import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
+import { Exit, exitCodeExplanations } from '../src/cli/errors/exit-codes.ts';
 import { listConfigKeys, type ConfigKeyInfo } from '../src/config/schema-keys.ts';
 import { formatInlineYaml } from '../src/config/format.ts';
 import { buildCliCommandTree, type CliCommandInfo, type CliOptionInfo } from './command-tree.ts';

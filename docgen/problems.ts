@@ -1,6 +1,6 @@
 /** Generates `docs/problems.md`, which lists every check, pause and exit code with the text that `proxroll explain` prints. */
 import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
-import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
+import { Exit, exitCodeExplanations } from '../src/cli/errors/exit-codes.ts';
 import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import type { ProblemCodeExplanation } from '../src/model/run/finding.ts';
 import type { PauseCode } from '../src/model/run/pause.ts';

@@ -1,7 +1,7 @@
 /** Renders terminal output as SVG pictures that are readable on both light and dark pages. */
 import { runDemo } from '../sim/rehearsal/demo.ts';
 import { homeLabWorld } from '../sim/world/presets.ts';
-import { LiveRunView } from '../src/cli/live-view.ts';
+import { LiveRunView } from '../src/cli/output/live-view.ts';
 import { keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 

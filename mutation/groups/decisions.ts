@@ -44,7 +44,7 @@ export const decisionsGroup: AreaGroup = {
     'src/model/plan/step-disruption.ts',
     'src/model/secrets/public-form.ts',
     'src/stages/debian/kernel-retention.ts',
-    'src/stages/pve/discovery/changed-guests.ts',
+    'src/stages/pve/discovery/guests/changed-guests.ts',
     'src/stages/pve/guest-decisions/',
     'src/web/auth/permissions.ts',
   ],

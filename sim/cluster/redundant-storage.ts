@@ -1,5 +1,5 @@
 /** DRBD, multipath and GlusterFS. Each system has one volume, to which every node that uses the system contributes. */
-import type { RedundancySystem } from '../../src/model/cluster/storage-redundancy.ts';
+import type { RedundancySystem } from '../../src/model/storage/storage-redundancy.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimCluster } from './cluster.ts';
 

@@ -1,5 +1,5 @@
 /** Implements `proxroll rehearse --new-kernel`, so that a cluster with nothing pending can try its reboots. */
-import { findNewestProxmoxKernel } from '../../src/model/cluster/kernel-waits.ts';
+import { findNewestProxmoxKernel } from '../../src/model/kernels/kernel-waits.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { buildKernelPackageSpec, getKernelOfPackage } from '../packages/apt-state.ts';
 import type { NodeSpec } from '../world/spec.ts';

@@ -1,6 +1,6 @@
 /** Simulates what the sandbox of `proxroll.service` refuses to proxroll's child processes (seen with systemd 257). */
 import type { Argv, CommandResult } from '../../src/ports/shell.ts';
-import { escapeDollarSignsForSystemd, reportExitCodeScript } from '../../src/clients/linux/sandbox.ts';
+import { escapeDollarSignsForSystemd, reportExitCodeScript } from '../../src/clients/linux/systemd/sandbox.ts';
 
 const escapedScript = escapeDollarSignsForSystemd(reportExitCodeScript);
 

@@ -17,7 +17,7 @@ import {
 import { getCommandLatencyMs } from './latency.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
-import { createSandboxAwareShell } from '../../src/clients/linux/sandbox.ts';
+import { createSandboxAwareShell } from '../../src/clients/linux/systemd/sandbox.ts';
 import { findSandboxRefusal } from './sandbox.ts';
 
 /** One call to the shell port. `runAll` is a single call with several commands. */

@@ -13,10 +13,10 @@ import { findDrainedNode } from '../engine/journal/drained-node.ts';
 import { formatSuspendedRunsNotice } from '../report/status/drain-status.ts';
 import { isLimitedByApproval } from '../model/plan/left-by-approval.ts';
 import { hasNamedSchedules, listSchedules, type Schedule } from '../config/schedules.ts';
-import { getScheduleName } from '../model/run/run-schedule.ts';
-import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../model/run/schedule-status.ts';
-import { CommandRefusedError } from './errors.ts';
-import { Exit } from './exit-codes.ts';
+import { getScheduleName } from '../model/schedules/run-schedule.ts';
+import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../model/schedules/schedule-status.ts';
+import { CommandRefusedError } from './errors/errors.ts';
+import { Exit } from './errors/exit-codes.ts';
 import type { CliActions } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 

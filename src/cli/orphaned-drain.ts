@@ -2,8 +2,8 @@
 import { isRunOver } from '../engine/journal/run-state.ts';
 import { listOrphanedDrainFindings, type OrphanedDrain } from '../model/run/orphaned-drain.ts';
 import { buildOrphanedDrainReleaseJson, formatOrphanedDrainNotice, formatOrphanedDrainRelease } from '../report/status/orphaned-drain.ts';
-import { describeAcceptancesOrThrow } from './acceptances.ts';
-import { Exit } from './exit-codes.ts';
+import { describeAcceptancesOrThrow } from './options/acceptances.ts';
+import { Exit } from './errors/exit-codes.ts';
 import type { CliActions } from './interfaces.ts';
 import type { CliSession } from './session.ts';
 import { releasedDrainOutput } from './json/temporary-changes.ts';

@@ -20,11 +20,11 @@ import { parseSchedule, toCalendarExpressions, type TimerState } from '../model/
 import { CalendarRejectedError } from '../ports/timer.ts';
 import { capitalizeSentence, wrapText } from '../report/terminal/text-layout.ts';
 import { formatWeekdayDateTime } from '../report/terminal/time-format.ts';
-import { CommandRefusedError } from './errors.ts';
+import { CommandRefusedError } from './errors/errors.ts';
 import type { CliSession } from './session.ts';
 import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
 import { findNextStartMs } from '../model/time/schedule-times.ts';
-import type { ScheduleStatus } from '../model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { formatNextRunNote } from '../report/status/schedules.ts';
 
 export interface NextScheduledRun {

@@ -5,15 +5,15 @@ import type { TextOutputOptions } from '../report/plan/findings.ts';
 import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
 import type { RunRequest } from '../engine/service-options/run-request.ts';
 import type { CliActions, CliEnvironment, CliRequiredAccess, GlobalCliOptions } from './interfaces.ts';
-import { Exit, type ExitCode } from './exit-codes.ts';
-import type { NodeAndStageFilterOptions } from './options.ts';
-import { InvalidConfigError } from './errors.ts';
+import { Exit, type ExitCode } from './errors/exit-codes.ts';
+import type { NodeAndStageFilterOptions } from './options/options.ts';
+import { InvalidConfigError } from './errors/errors.ts';
 import { toRebootOnlyConfig } from '../config/node-settings.ts';
 import { renderJson, type JsonType } from './json/json-type.ts';
 import { applyRunSchedule } from '../config/schedules.ts';
-import { assertScheduleDecidesScope, getScheduleSettingsOrThrow } from './schedule-option.ts';
-import { ProgressReporter } from './progress.ts';
-import { withProgress } from './slow-actions.ts';
+import { assertScheduleDecidesScope, getScheduleSettingsOrThrow } from './options/schedule-option.ts';
+import { ProgressReporter } from './output/progress.ts';
+import { withProgress } from './output/slow-actions.ts';
 
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
 const maxLineWidth = 110;

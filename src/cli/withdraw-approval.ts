@@ -1,8 +1,8 @@
 /** Withdraws approvals for the command line and the web UI, and says what that has achieved. */
 import { isRunOver } from '../engine/journal/run-state.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { defaultScheduleName, getScheduleName } from '../model/run/run-schedule.ts';
-import { formatScheduleNames } from '../model/run/schedule-status.ts';
+import { defaultScheduleName, getScheduleName } from '../model/schedules/run-schedule.ts';
+import { formatScheduleNames } from '../model/schedules/schedule-status.ts';
 import type { CliActions } from './interfaces.ts';
 
 export interface ApprovalWithdrawal {

@@ -3,8 +3,8 @@
  * read, so that no view needs to know about them. The files stay as they are, because a journal's lines are chained by their hashes.
  */
 import type { PlannedUpdateCommand } from '../model/plan/step.ts';
-import { maskPlannedHook } from '../model/run/hook-secrets.ts';
-import type { PlannedHook } from '../model/run/hook.ts';
+import { maskPlannedHook } from '../model/hooks/hook-secrets.ts';
+import type { PlannedHook } from '../model/hooks/hook.ts';
 import { proseFields } from '../model/run/redact-event.ts';
 import { posixQuoteAll } from '../model/text/posix-quote.ts';
 import { escapeLikeHtml, redactArguments, type Redact } from '../model/text/redact.ts';

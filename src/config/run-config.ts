@@ -1,5 +1,5 @@
 /** Defines what checks, plans and steps decide by: the settings as they apply to one run, with that run's specification and constraints. */
-import type { KernelWaitPolicy } from '../model/cluster/kernel-waits.ts';
+import type { KernelWaitPolicy } from '../model/kernels/kernel-waits.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
 import type { Reservation } from '../model/run/reservation.ts';
 import { getRunSpec, type RunSpec, type WithRunSpec } from '../model/run/run-spec.ts';

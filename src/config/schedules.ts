@@ -1,6 +1,6 @@
 /** Lists the schedules of a configuration, and applies the settings of one of them. */
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { defaultScheduleName, type RunSchedule } from '../model/run/run-schedule.ts';
+import { defaultScheduleName, type RunSchedule } from '../model/schedules/run-schedule.ts';
 import type { NodeEntry } from './sections/nodes.ts';
 import type { Config } from './sections/top-level.ts';
 import type { MachineSettings } from './guest-patching.ts';

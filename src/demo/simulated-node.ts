@@ -10,7 +10,7 @@ import { buildSimulatedLogins } from '../../sim/services/unifi-controller.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import { World } from '../../sim/world/world.ts';
 import { createCliActions } from '../cli/actions/cli-actions.ts';
-import type { ExitCode } from '../cli/exit-codes.ts';
+import type { ExitCode } from '../cli/errors/exit-codes.ts';
 import type { CliEnvironment } from '../cli/interfaces.ts';
 import { runCli } from '../cli/program.ts';
 import type { Config } from '../config/schema.ts';

@@ -1,5 +1,5 @@
 /** Connects the real web UI to a simulated cluster, for `proxroll demo --web`. */
-import { updateTrialsPath } from '../model/cluster/update-trials.ts';
+import { updateTrialsPath } from '../model/kernels/update-trials.ts';
 import type { DemoOptions } from '../cli/interfaces.ts';
 import { configSchema } from '../config/schema.ts';
 import { inventoryPath, readInventory } from '../engine/inventory/inventory-file.ts';

@@ -3,7 +3,7 @@
  * and the expected logs of tests.
  */
 import { describeApproval, formatReasonSuffix } from '../report/run-report/audit-lines.ts';
-import { describeInterruption, shellProbe, type MachineBaseline } from '../model/run/health.ts';
+import { describeInterruption, shellProbe, type MachineBaseline } from '../model/health/health.ts';
 import { formatStageName } from '../config/old-spellings/names.ts';
 import { listPostRunGuestProblems, listPostRunGuestNotices } from '../model/guests/final-guest-state.ts';
 import { ranOnlyUpdateCommand, type GuestOperation, type JournalEntry, type RunEvent, type StepGroupId } from '../model/run/event.ts';
@@ -31,7 +31,7 @@ import { describeHaMove, describeHaMovesOfStep } from './ha-move-lines.ts';
 import { describePartialResult, describeStepEvent, formatDetailInParentheses } from './step-lines.ts';
 import { summarizeCveResults } from '../model/cves/run-results.ts';
 import { judgeHookResult } from '../gates/run-control/hooks.ts';
-import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/run/hook.ts';
+import { describeHookResult, formatHookTitle, summarizeHookOutput } from '../model/hooks/hook.ts';
 import { formatRollbackTarget } from '../model/run/rollback.ts';
 import { getRunOutcome } from '../engine/outcome/outcome.ts';
 import { formatRunScope } from '../model/plan/targets.ts';

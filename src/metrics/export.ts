@@ -2,7 +2,7 @@
 import { debPublishTimesQuery, findOldestSecurityFixPublishedAtMs } from '../clients/apt/downloaded-archives.ts';
 import type { HostShell } from '../clients/core/command.ts';
 import { runQuery, tryQuery } from '../clients/core/query.ts';
-import { isProxrollTimerActiveQuery } from '../clients/linux/proxroll-units.ts';
+import { isProxrollTimerActiveQuery } from '../clients/linux/systemd/proxroll-units.ts';
 import { isGuestConfiguredForPatching } from '../config/machine-settings.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { RunEvent } from '../model/run/event.ts';

@@ -16,7 +16,7 @@ import {
   type UpdateMetrics,
 } from '../model/metrics.ts';
 import { runOutcomes } from '../model/run/outcome.ts';
-import type { ScheduleStatus } from '../model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 
 /** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
 export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {

@@ -3,7 +3,7 @@ import type { AssessedRow } from './inventory/status.ts';
 import type { StepProgress } from './run/progress.ts';
 import type { TemporaryChange } from './run/temporary-change.ts';
 import type { NamedMachineOutcome, RunOutcome } from './run/outcome.ts';
-import type { ScheduleStatus } from './run/schedule-status.ts';
+import type { ScheduleStatus } from './schedules/schedule-status.ts';
 import type { MachineProblem } from './records/open-problems.ts';
 
 /**

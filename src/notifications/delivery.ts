@@ -18,7 +18,7 @@ import { MailError, type Mailer, type MailTransport } from '../ports/mail.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { buildNodeDownNotification } from './run-messages.ts';
 import { buildEmail } from './email.ts';
-import { getRebootAlertCaPath } from '../clients/linux/unit-names.ts';
+import { getRebootAlertCaPath } from '../clients/linux/systemd/unit-names.ts';
 
 export interface NotificationTransports {
   readonly http: HttpClient;

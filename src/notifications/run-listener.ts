@@ -5,7 +5,7 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { JournalEntry } from '../model/run/event.ts';
 import type { UpcomingRun } from './upcoming-run-message.ts';
 import type { OrphanedDrain } from '../model/run/orphaned-drain.ts';
-import type { MissedStart } from '../model/run/schedule-status.ts';
+import type { MissedStart } from '../model/schedules/schedule-status.ts';
 
 /** `timer-start` means that the timer started no run because of the paused one. */
 export type ReminderOccasion = 'timer-start' | 'daily-refresh';

@@ -22,7 +22,7 @@ import {
   getHoldUpAdvice,
   isScheduleHeldUp,
   type HoldingRun,
-} from '../model/run/schedule-status.ts';
+} from '../model/schedules/schedule-status.ts';
 import {
   addNotificationFact,
   getNotificationRunFields,
@@ -46,7 +46,7 @@ import type { ReminderOccasion } from './run-listener.ts';
 import { formatRollbackTarget } from '../model/run/rollback.ts';
 import { getRunOutcome, hasRunFailures } from '../engine/outcome/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
-import { formatScheduleOption } from '../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../model/schedules/run-schedule.ts';
 import { listRemarks } from './remarks.ts';
 import { parseAdviceSteps } from '../model/text/advice-steps.ts';
 

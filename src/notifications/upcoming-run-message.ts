@@ -12,8 +12,8 @@ import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
 import { buildFullAndBriefNotificationFacts, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
-import { describeKernelSeriesChange } from '../model/cluster/kernel-waits.ts';
-import { formatScheduleOption } from '../model/run/run-schedule.ts';
+import { describeKernelSeriesChange } from '../model/kernels/kernel-waits.ts';
+import { formatScheduleOption } from '../model/schedules/run-schedule.ts';
 import { formatReasonSuffix } from '../report/run-report/audit-lines.ts';
 import { groupSimilarFindings } from '../report/plan/findings.ts';
 import {

@@ -2,7 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { groupUpdatesByPackage } from '../model/inventory/by-package.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { defaultScheduleName } from '../model/run/run-schedule.ts';
+import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { HttpClient } from '../ports/http.ts';
 import type { StateStore } from '../ports/store.ts';
@@ -46,22 +46,22 @@ import { parseTableSelection } from './table-selection.ts';
 import type { WebUiUser } from './views/buttons.ts';
 import { renderHomePageContent, type HomePageSections } from './views/home-sections.ts';
 import { renderHomeSections } from './views/home.ts';
-import { renderInventoryHeading, toDisplayedInventory, type DisplayedInventory } from './views/inventory-summary.ts';
-import { getInventoryTableVersion, renderInventoryTable } from './views/inventory-table.ts';
+import { renderInventoryHeading, toDisplayedInventory, type DisplayedInventory } from './views/inventory/inventory-summary.ts';
+import { getInventoryTableVersion, renderInventoryTable } from './views/inventory/inventory-table.ts';
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
-import { renderMachineDetails } from './views/machine-details.ts';
-import { getMachineDetailsPath } from './views/machine-link.ts';
-import { findTargetPlanDigest, getMachineTarget, renderMachineRun } from './views/machine-run.ts';
-import { getPackageDetailsPath, renderPackageDetails, renderPackagesView } from './views/packages.ts';
+import { renderMachineDetails } from './views/inventory/machine-details.ts';
+import { getMachineDetailsPath } from './views/inventory/machine-link.ts';
+import { findTargetPlanDigest, getMachineTarget, renderMachineRun } from './views/inventory/machine-run.ts';
+import { getPackageDetailsPath, renderPackageDetails, renderPackagesView } from './views/inventory/packages.ts';
 import {
   renderRestrictedHomeSections,
   renderRestrictedPlanView,
   renderRestrictedRunReport,
   restrictedPackagesView,
 } from './views/partial-view.ts';
-import { renderRestrictedRunList, renderRunList } from './views/run-list.ts';
-import { renderPlanView } from './views/plan.ts';
-import { isRunActive } from './views/run.ts';
+import { renderRestrictedRunList, renderRunList } from './views/runs/run-list.ts';
+import { renderPlanView } from './views/plan/plan.ts';
+import { isRunActive } from './views/runs/run.ts';
 
 export interface WebUiDependencies {
   readonly store: StateStore;

@@ -1,8 +1,8 @@
 /** Defines what the root helper reports about each schedule, and selects the schedule that a page is about. */
 import { z } from 'zod';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { defaultScheduleName } from '../model/run/run-schedule.ts';
-import { isScheduleSuccess, type ScheduleStatus } from '../model/run/schedule-status.ts';
+import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
+import { isScheduleSuccess, type ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { describeLastResult, describeScheduleSettings, listScheduleProblems } from '../report/status/schedules.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packageSets, threeNodeWorld } from '../../sim/world/presets.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const newKernel = '7.0.14-30-pve';

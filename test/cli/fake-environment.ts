@@ -1,6 +1,6 @@
 /** Runs the CLI without a cluster. The test supplies the actions, and two fake terminals record the output. */
 import type { CliActions, CliEnvironment } from '../../src/cli/interfaces.ts';
-import type { ExitCode } from '../../src/cli/exit-codes.ts';
+import type { ExitCode } from '../../src/cli/errors/exit-codes.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { at } from '../report/run-fixtures.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const dayMs = 86_400_000;

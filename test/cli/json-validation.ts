@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { buildOutputSchema, jsonCommands, type JsonCommand } from '../../docgen/output-schemas.ts';
-import type { ExitCode } from '../../src/cli/exit-codes.ts';
+import type { ExitCode } from '../../src/cli/errors/exit-codes.ts';
 import type { CliEnvironment } from '../../src/cli/interfaces.ts';
 import { runCli } from '../../src/cli/program.ts';
 import { translateOldCommand } from '../../src/config/old-spellings/names.ts';

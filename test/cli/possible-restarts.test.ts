@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeSpec, OsSpec, PackageSpec } from '../../sim/world/spec.ts';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 

@@ -1,7 +1,7 @@
 /** Names a recipe in the configuration of the whole program. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import { shippedRecipes } from '../../src/model/recipes/shipped-recipes.mjs';
 import { approvePlan, readReport, runTimer } from './approved-versions/program.ts';

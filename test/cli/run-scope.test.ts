@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Fault } from '../../sim/faults/fault.ts';
 import { guestFaults } from '../../sim/faults/guest.ts';
 import { parseWorldFile } from '../../sim/scenario/yaml/parse-world.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const patch = "guests.patch: { 'type:ct': true }\n";

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../sim/packages/apt.ts';
 import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
-import type { ScheduleStatus } from '../../src/model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../../src/model/schedules/schedule-status.ts';
 import { createWebUiRequestHandler } from '../../src/web/routes.ts';
 import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';

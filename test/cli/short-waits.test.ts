@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ShellHooks } from '../../sim/runtime/shell.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
 
 const nginx = { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1', origin: 'Debian-Security:13/stable-security' };

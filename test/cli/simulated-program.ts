@@ -7,11 +7,11 @@ import { createUnexpectedErrorLogger, createCommandLogger } from '../../src/logg
 import { createLogger } from '../../src/logging/logger.ts';
 import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
 import type { CliActions, CliEnvironment, GlobalCliOptions } from '../../src/cli/interfaces.ts';
-import type { ExitCode } from '../../src/cli/exit-codes.ts';
+import type { ExitCode } from '../../src/cli/errors/exit-codes.ts';
 import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
-import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/loaded-receivers.ts';
+import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/notifications/loaded-receivers.ts';
 import { tryRenderHtmlReport } from '../../src/cli/actions/report-files.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
@@ -44,8 +44,8 @@ import { unusedPageHooks } from './fake-environment.ts';
 import { createFakePageLogin } from './page-login.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
-import { createAlarmLog } from '../../src/cli/actions/alarm-log.ts';
-import { createOutbox } from '../../src/cli/actions/outbox-file.ts';
+import { createAlarmLog } from '../../src/cli/actions/notifications/alarm-log.ts';
+import { createOutbox } from '../../src/cli/actions/notifications/outbox-file.ts';
 import { runValidatedCli } from './json-validation.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';

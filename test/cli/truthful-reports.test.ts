@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { sendControlRequest } from '../../src/engine/requests/control-requests.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';

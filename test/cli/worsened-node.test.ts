@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
-import { renderMachineDetails } from '../../src/web/views/machine-details.ts';
+import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
 import { SimulatedProgram } from './simulated-program.ts';
 
 const kernel = '6.14.11-5-pve';

@@ -5,7 +5,7 @@ import { runQueries } from '../../src/clients/core/query.ts';
 import { holdFilesQuery } from '../../src/clients/linux/host.ts';
 import { guestStatusQuery } from '../../src/clients/proxmox/guests/qm-pct.ts';
 import { guestStateQuery } from '../../src/stages/pve/clients/guest-state.ts';
-import { unitStateQuery } from '../../src/clients/linux/systemd.ts';
+import { unitStateQuery } from '../../src/clients/linux/systemd/systemd.ts';
 import { createSimShell } from '../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
 import { createTestWorld } from '../sim/test-world.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explainError } from '../../src/cli/error-messages.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { explainError } from '../../src/cli/errors/error-messages.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { formatRevertCommand } from '../../src/model/run/temporary-change.ts';
 import { getJournalPath, parseJournal } from '../../src/engine/journal/journal.ts';
 import { isRunOver } from '../../src/engine/journal/run-state.ts';

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { buildCliCommandTree, type CliCommandInfo } from '../../docgen/command-tree.ts';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { oldKeys } from '../../src/config/old-spellings/keys.ts';
 import { renamedMetrics, supersededCommands } from '../../src/config/old-spellings/names.ts';
 import { listConfigKeys } from '../../src/config/schema-keys.ts';

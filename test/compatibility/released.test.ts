@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { translateOldCommand } from '../../src/config/old-spellings/names.ts';
 import { parseActionTrigger } from '../../sim/scenario/action-trigger.ts';
 import { createAllStagesService } from '../builders/all-stages-service.ts';

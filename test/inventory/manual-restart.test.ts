@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
-import { renderMachineDetails } from '../../src/web/views/machine-details.ts';
+import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 
 const pending = [{ name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin: 'Debian-Security:13/stable-security' }];

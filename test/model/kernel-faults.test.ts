@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { classifyKernelMessage, isKernelFault, type KernelMessageClass } from '../../src/model/cluster/kernel-faults.ts';
-import { listNewKernelErrors } from '../../src/model/cluster/kernel-messages.ts';
+import { classifyKernelMessage, isKernelFault, type KernelMessageClass } from '../../src/model/kernels/kernel-faults.ts';
+import { listNewKernelErrors } from '../../src/model/kernels/kernel-messages.ts';
 
 function readLines(file: string, isHarmless: boolean): readonly string[] {
   const rows = readFileSync(new URL(`kernel-lines/${file}.tsv`, import.meta.url), 'utf8')

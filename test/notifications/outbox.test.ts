@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimDisk } from '../../sim/runtime/store.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
-import { createOutbox } from '../../src/cli/actions/outbox-file.ts';
+import { createOutbox } from '../../src/cli/actions/notifications/outbox-file.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { createRedactor } from '../../src/model/text/redact.ts';
 import { createNotifier, type Notifier } from '../../src/notifications/notifier.ts';

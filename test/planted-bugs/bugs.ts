@@ -3,7 +3,7 @@
  * violate a safety rule, and the matching invariant must report it.
  */
 import { installKeyPairScript } from '../../src/stages/certificates/clients/key-files.ts';
-import { scheduleReboot } from '../../src/clients/linux/systemd.ts';
+import { scheduleReboot } from '../../src/clients/linux/systemd/systemd.ts';
 import { controlCephUnits } from '../../src/stages/pve/clients/ceph/units.ts';
 import type { Config } from '../../src/config/schema.ts';
 import type { StepCrashRecoveryData } from '../../src/model/run/event.ts';

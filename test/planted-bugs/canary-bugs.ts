@@ -1,6 +1,6 @@
 /** Planted bugs that blame an innocent update for a canary. */
 import type { Ports } from '../../src/ports/ports.ts';
-import { createFailurePause } from '../../src/stages/pve/steps/canary-pauses.ts';
+import { createFailurePause } from '../../src/stages/pve/steps/verify/canary-pauses.ts';
 import type { PlantedBug } from './bugs.ts';
 
 /** Each record then names only its own package, as if that had been tried alone. */

@@ -156,7 +156,7 @@ const calendarFiles: readonly string[] = [
   'src/stages/machines/served-storages.ts',
   'src/stages/machines/steps/wait-until-idle.ts',
   'src/stages/os-patching/retention/own-snapshots.ts',
-  'src/stages/pve/discovery/backup-servers.ts',
+  'src/stages/pve/discovery/backups/backup-servers.ts',
   'src/stages/pve/migration/replica-sync.ts',
   'src/stages/unifi/device-ssh.ts',
   'src/stages/unifi/steps/before-restart.ts',

@@ -8,7 +8,7 @@ import { createNotifier } from '../../src/notifications/notifier.ts';
 import type { Runtime } from '../../src/engine/context/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
 import type { RunListener } from '../../src/notifications/run-listener.ts';
-import { createAlarmLog } from '../../src/cli/actions/alarm-log.ts';
+import { createAlarmLog } from '../../src/cli/actions/notifications/alarm-log.ts';
 
 /** The receivers in a scenario need no secrets. */
 const noSecretSources = {

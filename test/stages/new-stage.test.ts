@@ -1,7 +1,7 @@
 /** Tests that a new stage needs only its own folder and a list entry for its machines to appear in every output. */
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
-import { Exit } from '../../src/cli/exit-codes.ts';
+import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';

@@ -6,7 +6,7 @@ import {
   resolveNextBootKernel,
   kernelPinsQuery,
   runningKernelQuery,
-} from '../../src/clients/linux/kernel.ts';
+} from '../../src/clients/linux/kernel/kernel.ts';
 import { parseQueryCommandResult, type Query } from '../../src/clients/core/query.ts';
 import type { KernelFacts } from '../../src/model/cluster/node.ts';
 import type { QueryResult } from '../../src/model/query-result.ts';

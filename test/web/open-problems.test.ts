@@ -5,8 +5,8 @@ import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { emptyHtml } from '../../src/report/html/markup.ts';
 import { readWebUiStoredData } from '../../src/web/page-data.ts';
 import { renderHomeSections } from '../../src/web/views/home.ts';
-import { renderInventoryHeading, toDisplayedInventory } from '../../src/web/views/inventory-summary.ts';
-import { renderProblemCards } from '../../src/web/views/open-problems.ts';
+import { renderInventoryHeading, toDisplayedInventory } from '../../src/web/views/inventory/inventory-summary.ts';
+import { renderProblemCards } from '../../src/web/views/inventory/open-problems.ts';
 import { toJournalEntries, untilReboot } from '../report/run-fixtures.ts';
 import { answering } from './page-fixture.ts';
 

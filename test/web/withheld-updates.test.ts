@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { InventoryRow, PendingUpdate } from '../../src/model/inventory/inventory.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { knownValue } from '../../src/model/query-result.ts';
-import { renderMachineDetails } from '../../src/web/views/machine-details.ts';
+import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
 
 test('the page of a machine shows a rejected update with its CVEs and its escaped reason', () => {
   const update: PendingUpdate = {

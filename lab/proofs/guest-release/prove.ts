@@ -2,7 +2,7 @@
  * The `guest-release` proof checks a guest with real applications for Debian 13, and upgrades a plain one with nothing but the printed
  * commands. A run patches the plain guest before and after, so the refresh in between compares it with a baseline from Debian 12.
  */
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import type { LabRequest } from '../../cli/request.ts';
 import type { LabRun } from '../../isolation/lab-run.ts';
 import { findUnprintedCommands, runJsonCheck } from '../maintenance/release-check.ts';

@@ -1,5 +1,5 @@
 /** This file powers a drained node off and on, and verifies that it stays drained. */
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { restoreNodePower } from '../../cluster/faults.ts';
 import type { LabNode } from '../../cluster/lab-cluster.ts';
 import { pollUntil } from '../../hosts/ssh.ts';

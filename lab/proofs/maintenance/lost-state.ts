@@ -1,5 +1,5 @@
 /** The parts of the `drain` proof in which the package is removed, or its state folder is lost, while a node is drained. */
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { pollUntil } from '../../hosts/ssh.ts';
 import { installPackage } from '../../operator/install.ts';
 import { readProxrollStatus } from '../../operator/resume.ts';

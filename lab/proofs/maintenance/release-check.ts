@@ -1,6 +1,6 @@
 /** This file runs `proxroll check --release 9` as an administrator would, and verifies what the check itself may and may not do. */
 import { z } from 'zod';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import type { LabCluster } from '../../cluster/lab-cluster.ts';
 import { captureAsOperator, getFirstNodeAddress, operatorCommandTimeoutMs } from '../../operator/terminal.ts';
 import { createVerdict, type Verdict } from '../../verification/verdict.ts';

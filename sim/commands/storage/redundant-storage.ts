@@ -1,5 +1,5 @@
 /** Simulates the status commands of DRBD, multipath, GlusterFS and NVMe over Fabrics. */
-import type { RedundancySystem } from '../../../src/model/cluster/storage-redundancy.ts';
+import type { RedundancySystem } from '../../../src/model/storage/storage-redundancy.ts';
 import { getSimMemberState, usesRedundancySystem } from '../../cluster/redundant-storage.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';

@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { listServersOfStorage, type ClusterState, type StorageServerLocation } from '../../../src/model/cluster/cluster-state.ts';
-import type { NetworkShare, PathMount } from '../../../src/model/cluster/mounts.ts';
-import type { NetworkRoute } from '../../../src/model/cluster/routes.ts';
+import type { NetworkShare, PathMount } from '../../../src/model/storage/mounts.ts';
+import type { NetworkRoute } from '../../../src/model/network/routes.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import { getStorageFolder } from '../../hosts/paths.ts';

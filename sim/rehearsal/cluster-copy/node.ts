@@ -1,13 +1,13 @@
 /** Converts the discovered facts of a real node into a spec for the simulator. */
 import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/reboot/soft-reboot.ts';
-import type { DkmsFacts } from '../../../src/model/cluster/boot.ts';
+import type { DkmsFacts } from '../../../src/model/kernels/boot.ts';
 import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
 import type { HostFacts, KernelFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
 import { extractPveVersion } from '../../../src/model/guests/migration-obstacles.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { PackageSet } from '../../../src/model/packages/package-set.ts';
-import type { RedundantStorageFacts } from '../../../src/model/cluster/storage-redundancy.ts';
-import type { ThinPoolFacts } from '../../../src/model/cluster/thin-pool.ts';
+import type { RedundantStorageFacts } from '../../../src/model/storage/storage-redundancy.ts';
+import type { ThinPoolFacts } from '../../../src/model/storage/thin-pool.ts';
 import { valueOrDefault, type QueryResult } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { getMajorVersion } from '../../../src/model/packages/version.ts';

@@ -3,7 +3,7 @@ import type { Config } from '../../../src/config/schema.ts';
 import { getTrackedFixesPath } from '../../../src/engine/cves/unused-fixes.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import { updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
+import { updateTrialsPath, type KernelRecord, type UpdateTrials } from '../../../src/model/kernels/update-trials.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';

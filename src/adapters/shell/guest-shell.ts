@@ -22,7 +22,7 @@ import {
   type Shell,
   type GuestExecRoute,
 } from '../../ports/shell.ts';
-import { wrapToRunOutsideSandbox } from '../../clients/linux/sandbox.ts';
+import { wrapToRunOutsideSandbox } from '../../clients/linux/systemd/sandbox.ts';
 import { getRemoteTimeoutS, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 import {
   CommandBatchOutputParser,

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { commandTimeoutsMs, readOnlyCommand, type HostShell } from '../../clients/core/command.ts';
 import { parseJsonOutput } from '../../clients/core/lenient-json.ts';
 import { nonEmptyLines, runQuery, textQuery } from '../../clients/core/query.ts';
-import { calendarStartsQuery } from '../../clients/linux/timer-schedule.ts';
+import { calendarStartsQuery } from '../../clients/linux/systemd/timer-schedule.ts';
 import { listBusObjectArgs, type UnitInterface } from '../process/caller.ts';
 
 const microseconds = z.number();

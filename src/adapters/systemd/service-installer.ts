@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQuery } from '../../clients/core/query.ts';
-import { proxrollServiceStateQuery } from '../../clients/linux/proxroll-units.ts';
+import { proxrollServiceStateQuery } from '../../clients/linux/systemd/proxroll-units.ts';
 import {
   controlUnits,
   createWebUiUser,
@@ -13,8 +13,8 @@ import {
   isProxrollPackageInstalledQuery,
   isProxrollServiceMissingQuery,
   writeCodeCache,
-} from '../../clients/linux/service-setup.ts';
-import { reloadUnitFiles } from '../../clients/linux/timer-schedule.ts';
+} from '../../clients/linux/systemd/service-setup.ts';
+import { reloadUnitFiles } from '../../clients/linux/systemd/timer-schedule.ts';
 import type { ExecutableLocation, PathPermissions } from '../../model/installation/installation-facts.ts';
 import {
   installedUnitMarker,

@@ -12,7 +12,7 @@ import {
   reloadUnitFiles,
   scheduleDropInPath,
   timerUnitQuery,
-} from '../../clients/linux/timer-schedule.ts';
+} from '../../clients/linux/systemd/timer-schedule.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Shell } from '../../ports/shell.ts';
 import { CalendarRejectedError, type RunTimer } from '../../ports/timer.ts';

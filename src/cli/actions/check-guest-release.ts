@@ -11,7 +11,7 @@ import { assessGuestRelease, type GuestReleaseAssessment } from '../../stages/gu
 import { inspectGuestRelease } from '../../stages/guests/release-upgrade/inspect-guest.ts';
 import { inspectGuestHost } from '../../stages/guests/release-upgrade/inspect-host.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { BlockingRun } from '../unfinished-run.ts';
 import { toReadOnlyRuntime } from './plan-cluster.ts';
 

@@ -3,13 +3,13 @@ import { CommandFailedError, type HostShell } from '../../clients/core/command.t
 import { formatStageName } from '../../config/old-spellings/names.ts';
 import { clusterMembersQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, tryQuery } from '../../clients/core/query.ts';
-import { readNextTimerStart } from '../../clients/linux/timer-schedule.ts';
+import { readNextTimerStart } from '../../clients/linux/systemd/timer-schedule.ts';
 import {
   proxrollServiceStartQuery,
   proxrollServiceStateQuery,
   startProxrollService,
   disableWebUi,
-} from '../../clients/linux/proxroll-units.ts';
+} from '../../clients/linux/systemd/proxroll-units.ts';
 import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admission/admission.ts';
 import { hasNamedSchedules } from '../../config/schedules.ts';
 import { followTimer, readOverdueDefaultSchedule, readScheduleStatuses } from '../../engine/schedules/schedule-statuses.ts';
@@ -42,15 +42,15 @@ import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.t
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
 import type { CliActions } from '../interfaces.ts';
-import { readServiceActivity } from '../service-activity.ts';
-import { Exit } from '../exit-codes.ts';
-import { remindOfDrainedNode } from './drain-reminder.ts';
+import { readServiceActivity } from '../service/service-activity.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { remindOfDrainedNode } from './notifications/drain-reminder.ts';
 import { checkGuestReleaseUpgrade } from './check-guest-release.ts';
 import { checkReleaseUpgrade } from './check-release.ts';
 import { recordCheck } from './record-check.ts';
 import { followRunJournal } from './follow-run.ts';
-import { listClusterResources } from './list-resources.ts';
-import { readWebUiStatus, enableAndVerifyWebUi } from './page-on-off.ts';
+import { listClusterResources } from './web-ui/list-resources.ts';
+import { readWebUiStatus, enableAndVerifyWebUi } from './web-ui/page-on-off.ts';
 import {
   addShortWindowFindings,
   checkNodes,
@@ -62,7 +62,7 @@ import {
   listClusterHoldFindings,
   discoverClusterAndBuildPlan,
 } from './plan-cluster.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import { assertNoOtherNodeIsDrained, findBlockingRun, listUnfinished } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { createStoredRunActions } from './stored-run-actions.ts';
@@ -70,7 +70,7 @@ import { createHoldActions } from './hold-actions.ts';
 import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
 import { executeRunInProcess } from './run-in-process.ts';
-import { reportKilledService } from './killed-service.ts';
+import { reportKilledService } from './notifications/killed-service.ts';
 import { saveUndrainRequest } from '../../engine/requests/undrain-request.ts';
 import { createOrphanedDrainActions } from './orphaned-drain-actions.ts';
 import { createRejectionActions } from './rejection-actions.ts';
@@ -80,7 +80,7 @@ import { recordPlanning } from '../../engine/planning/record-planning.ts';
 import { withKernelPolicy } from '../../engine/approval/kernel-policy.ts';
 import { withApprovedVersions } from '../../engine/approval/approved-versions.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
-import { getScheduleSettingsOrThrow } from '../schedule-option.ts';
+import { getScheduleSettingsOrThrow } from '../options/schedule-option.ts';
 import { requestNextScheduleTurn } from '../../engine/schedules/take-turns.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { cancelWaitingStarts } from './dropped-starts.ts';

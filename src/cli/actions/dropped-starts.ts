@@ -3,7 +3,7 @@ import { listSchedules } from '../../config/schedules.ts';
 import { readLastStartAttempt } from '../../engine/stored-runs/last-start.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { dropWaitingStarts, listStartsToDrop } from '../../engine/schedules/take-turns.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { describeMissedStart } from '../../engine/schedules/missed-starts.ts';
 import { readScheduleQueue, saveScheduleQueue } from '../../engine/schedules/queue.ts';
 import { listRetries, removeUnservedStarts } from '../../engine/schedules/retries.ts';

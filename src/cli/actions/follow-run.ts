@@ -1,9 +1,13 @@
 /** Follows the journal of a run for as long as the service works on it. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { runQuery, runQueries } from '../../clients/core/query.ts';
-import { proxrollServiceLogQuery, proxrollServiceStateQuery, type ProxrollServiceState } from '../../clients/linux/proxroll-units.ts';
-import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd.ts';
-import { rebootUnitName } from '../../clients/linux/unit-names.ts';
+import {
+  proxrollServiceLogQuery,
+  proxrollServiceStateQuery,
+  type ProxrollServiceState,
+} from '../../clients/linux/systemd/proxroll-units.ts';
+import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
+import { rebootUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import type { ProgressByStep } from '../../model/run/progress.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { Ports } from '../../ports/ports.ts';
@@ -16,9 +20,9 @@ import { findUnfinishedRun, listRuns, readResumeMarker } from '../../engine/stor
 import { findCompletedHandover, type RunState } from '../../engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../engine/journal/run-state-reducer.ts';
 import type { FollowRunResult } from '../interfaces.ts';
-import { Exit } from '../exit-codes.ts';
-import { isLocalNodeRebooting } from '../run-outcome.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { isLocalNodeRebooting } from '../output/run-outcome.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import { canBePassed } from '../../engine/paused-runs/reservations.ts';
 
 const pollIntervalMs = 1000;

@@ -17,9 +17,9 @@ import {
 import { readClusterHold } from '../../engine/holds/cluster-hold.ts';
 import { readLatestAndUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
-import { readCurrentHolds } from '../../stages/pve/discovery/holds.ts';
+import { readCurrentHolds } from '../../stages/pve/discovery/nodes/holds.ts';
 import type { CliActions } from '../interfaces.ts';
-import { CommandRefusedError, createUnknownNodeError } from '../errors.ts';
+import { CommandRefusedError, createUnknownNodeError } from '../errors/errors.ts';
 
 export function createHoldActions(
   runtime: Runtime,

@@ -6,8 +6,8 @@ import { formatPrometheusMetrics } from '../../metrics/prometheus-format.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import type { CliActions } from '../interfaces.ts';
 import { collectCurrentMetrics, refreshRunMetrics } from '../../metrics/export.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { describeUnknownServiceActivity, readServiceActivity } from '../service-activity.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { describeUnknownServiceActivity, readServiceActivity } from '../service/service-activity.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { inspectAndSaveInventory } from '../../inventory/run-listener.ts';
 

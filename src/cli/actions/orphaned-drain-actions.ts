@@ -6,8 +6,8 @@ import { readOrphanedDrain, releaseOrphanedDrainLock } from '../../engine/locks/
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { findOrphanedDrainObstacle, listOrphanedDrainRemains } from '../../stages/pve/checks/cluster/orphaned-drain.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 import { toReadOnlyRuntime } from './plan-cluster.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';

@@ -16,7 +16,7 @@ import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-c
 import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
-import { createUnknownNodeError, CommandRefusedError } from '../errors.ts';
+import { createUnknownNodeError, CommandRefusedError } from '../errors/errors.ts';
 import type { BlockingRun } from '../unfinished-run.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { withKernelPolicy } from '../../engine/approval/kernel-policy.ts';
@@ -26,7 +26,7 @@ import { mayIgnoreMaintenanceWindows, type RunTrigger } from '../../gates/admiss
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { limitRuntime } from '../../engine/context/node-limits.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
-import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain-retry.ts';
+import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
 import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/admission/approval-coverage.ts';
 import { readUsedTargets } from '../../engine/targets/used-targets.ts';

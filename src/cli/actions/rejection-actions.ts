@@ -8,8 +8,8 @@ import { assessRejection } from '../../model/packages/rejection-request.ts';
 import { damagedRejectionsAdvice } from '../../model/packages/rejection-text.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 
 export function createRejectionActions(

@@ -8,9 +8,9 @@ import { localLockHolderDescription, startOrResumeRun } from '../../engine/start
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import type { StateStore } from '../../ports/store.ts';
-import { explainUnwritableDisk, RunStoppedByDiskError } from '../error-messages.ts';
+import { explainUnwritableDisk, RunStoppedByDiskError } from '../errors/error-messages.ts';
 import type { RunCommandOutcome, StartRunOptions } from '../interfaces.ts';
-import { remindOfPausedRun } from './drain-reminder.ts';
+import { remindOfPausedRun } from './notifications/drain-reminder.ts';
 import { writeReportFiles } from './report-files.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { getRunOutcome } from '../../engine/outcome/outcome.ts';

@@ -8,7 +8,7 @@ import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-m
 import { describePausedRun, listScheduleNames } from '../../engine/paused-runs/holding-run.ts';
 import { holdsUpSchedule } from '../../engine/paused-runs/reservations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isScheduleHeldUp } from '../../model/run/schedule-status.ts';
+import { isScheduleHeldUp } from '../../model/schedules/schedule-status.ts';
 import {
   buildMissedStartNotification,
   addHeldUpSchedules,
@@ -26,14 +26,14 @@ import type { RunListener } from '../../notifications/run-listener.ts';
 import { buildOrphanedDrainReleaseNotification, buildOrphanedDrainReminderNotification } from '../../notifications/drain-messages.ts';
 import { getRunOutcome, markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
-import type { AlarmLog } from './alarm-log.ts';
+import type { AlarmLog } from './notifications/alarm-log.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
-import { createNewsFilter, listBlockerKeys } from './news-filter.ts';
-import { recheckAlert } from './recheck-reminders.ts';
+import { createNewsFilter, listBlockerKeys } from './notifications/news-filter.ts';
+import { recheckAlert } from './notifications/recheck-reminders.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
-import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './schedule-dates.ts';
+import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './notifications/schedule-dates.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;

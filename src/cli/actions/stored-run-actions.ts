@@ -11,7 +11,7 @@ import {
 } from '../../engine/stored-runs/stored-runs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import type { CliActions, StoredRun } from '../interfaces.ts';
-import { createUnknownRunError, createAmbiguousRunError } from '../errors.ts';
+import { createUnknownRunError, createAmbiguousRunError } from '../errors/errors.ts';
 import { catchUpWithJournals, openRunCache } from './run-caches.ts';
 import { maxRecentRunsToInspect } from '../../engine/stored-runs/run-index.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';

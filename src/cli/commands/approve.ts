@@ -5,14 +5,14 @@ import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-f
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';
-import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../plan-output.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { addReasonOption } from '../options.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../output/plan-output.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { addReasonOption } from '../options/options.ts';
 import type { CliSession } from '../session.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { approvalOutput } from '../json/planning.ts';
-import { defaultScheduleName, formatScheduleOption, getScheduleName } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, formatScheduleOption, getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { findSchedule, listSchedules, type Schedule } from '../../config/schedules.ts';
 import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';

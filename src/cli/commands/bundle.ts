@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { buildSupportBundle, formatRedactionCounts, type SupportBundle } from '../../report/bundle/bundle.ts';
 import { createTarArchive } from '../../report/bundle/tar.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { writeFileNamedOnCommandLine } from '../file-arguments.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { writeFileNamedOnCommandLine } from '../options/file-arguments.ts';
 import type { CliActions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
 

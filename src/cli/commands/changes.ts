@@ -5,7 +5,7 @@ import { findCurrentOrLatestRun } from '../unfinished-run.ts';
 import { reportOrphanedDrain } from '../orphaned-drain.ts';
 import { temporaryChanges } from '../json/temporary-changes.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
-import { printRemainingCopies } from '../remaining-copies.ts';
+import { printRemainingCopies } from '../output/remaining-copies.ts';
 
 export function addTemporaryChangesCliCommand(program: Command, session: CliSession): void {
   program

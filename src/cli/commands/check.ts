@@ -6,16 +6,16 @@ import { isBlockingFinding } from '../../model/run/finding.ts';
 import { sortFindingsBySeverity, formatFindings, formatRebootVerdict } from '../../report/plan/findings.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import { formatGuestReleaseCheck, newRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
-import { addScheduleOption, addAcceptOption, addTargetsArgument } from '../options.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { addScheduleOption, addAcceptOption, addTargetsArgument } from '../options/options.ts';
 import type { ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
-import { formatGuestReleaseAssessment, formatReleaseAssessment } from '../release-output.ts';
+import { formatGuestReleaseAssessment, formatReleaseAssessment } from '../output/release-output.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
-import { assertAcceptedIdsExist } from '../acceptances.ts';
+import { assertAcceptedIdsExist } from '../options/acceptances.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { formatPlanWithFindings } from '../plan-output.ts';
+import { formatPlanWithFindings } from '../output/plan-output.ts';
 import { checkOutput } from '../json/planning.ts';
 
 interface CheckOptions {

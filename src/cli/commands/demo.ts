@@ -1,8 +1,8 @@
 import { Option, type Command } from 'commander';
-import { withAlternateScreen, createRunView } from '../live-view.ts';
+import { withAlternateScreen, createRunView } from '../output/live-view.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
-import { parseWholeNumberOption } from '../options.ts';
-import { printRunOutcome } from '../run-outcome.ts';
+import { parseWholeNumberOption } from '../options/options.ts';
+import { printRunOutcome } from '../output/run-outcome.ts';
 import type { DemoOptions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { listUnifiControllers } from '../../config/machine-settings.ts';
 import { formatDeviceUpdateTable } from '../../report/plan/pending-updates.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { deviceListOutput } from '../json/inventory.ts';
 

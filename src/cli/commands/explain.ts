@@ -5,8 +5,8 @@ import { pauseExplanations } from '../../report/status/pause-explanations.ts';
 import { wrapAdvice, wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
 import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
 import { releaseCheckExplanations } from '../../stages/pve/release-upgrade/explanations.ts';
-import { Exit, exitCodeExplanations } from '../exit-codes.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { Exit, exitCodeExplanations } from '../errors/exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 
 export function addExplainCommand(program: Command, session: CliSession): void {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { formatGuestUpdateTable } from '../../report/plan/pending-updates.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { guestListOutput } from '../json/inventory.ts';
 

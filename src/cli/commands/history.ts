@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
 import { buildRunHistoryJson, formatRunHistory, compareRuns, formatRunComparison, type PastRun } from '../../report/history/run-history.ts';
 import { getNodePatchHistory, formatNodePatchHistory } from '../../report/history/node-history.ts';
-import { parseSinceOption, parseUntilOption } from '../date-range.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
-import { hasJsonOption } from '../options.ts';
+import { parseSinceOption, parseUntilOption } from '../options/date-range.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { hasJsonOption } from '../options/options.ts';
 import type { CliSession } from '../session.ts';
-import { readServiceActivity, reportServiceActivity } from '../service-activity.ts';
+import { readServiceActivity, reportServiceActivity } from '../service/service-activity.ts';
 import { formatFullRunLog } from '../../logging/run-log.ts';
 import { getStoredEventType } from '../../model/stored-names.ts';
 import { markIfInterrupted } from '../../engine/outcome/outcome.ts';

@@ -16,7 +16,7 @@ import {
 import type { HoldFileContents } from '../../model/cluster/node.ts';
 import { parsePointInTime } from '../../model/time/point-in-time.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import { formatHoldBlock } from '../../report/status/hold-status.ts';
 import type { CliSession } from '../session.ts';
 import { holdOutput } from '../json/controls.ts';

@@ -4,7 +4,7 @@ import { listUnifiControllers, type SshMachine, listSshMachines } from '../../co
 import type { Config } from '../../config/schema.ts';
 import { parseHostAndPort, formatKnownHostsName, formatHttpsOrigin } from '../../model/network/address.ts';
 import type { MachineTrustStore } from '../../ports/machine-keys.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { sshKeyOutput, trustedHostOutput } from '../json/setup.ts';
 

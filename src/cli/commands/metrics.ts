@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type Command } from 'commander';
-import { Exit } from '../exit-codes.ts';
+import { Exit } from '../errors/exit-codes.ts';
 import type { CliSession } from '../session.ts';
 
 interface MetricsOptions {

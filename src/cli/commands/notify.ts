@@ -3,8 +3,8 @@ import type { Command } from 'commander';
 import { defaultReceivers } from '../../config/sections/receivers.ts';
 import { buildTestNotification } from '../../notifications/run-messages.ts';
 import { announceNextRuns } from '../announce-runs.ts';
-import { Exit } from '../exit-codes.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { notificationTestOutput, type NotificationTestResult } from '../json/setup.ts';
 

@@ -13,8 +13,8 @@ import { wrapText } from '../../report/terminal/text-layout.ts';
 import type { RunRequest } from '../../engine/service-options/run-request.ts';
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { listClosedWindowFindings } from '../../engine/maintenance-windows/time-left.ts';
-import { Exit } from '../exit-codes.ts';
-import { readFileNamedOnCommandLine } from '../file-arguments.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { readFileNamedOnCommandLine } from '../options/file-arguments.ts';
 import {
   addScheduleOption,
   hasJsonOption,
@@ -22,16 +22,16 @@ import {
   addNodeAndStageOptions,
   addTargetsArgument,
   type NodeAndStageFilterOptions,
-} from '../options.ts';
-import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../plan-output.ts';
-import { CommandRefusedError } from '../errors.ts';
+} from '../options/options.ts';
+import { formatPlanWithFindings, formatPackageListRefreshNotice, formatTimerLimits } from '../output/plan-output.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import { describeNextScheduledRun, printNextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
-import { assertAcceptedIdsExist } from '../acceptances.ts';
+import { assertAcceptedIdsExist } from '../options/acceptances.ts';
 import { planDifferencesOutput, planOutput } from '../json/planning.ts';
 import { findSchedule } from '../../config/schedules.ts';
-import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');

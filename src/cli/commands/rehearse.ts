@@ -5,10 +5,10 @@ import type { RehearsalProgress, RehearsalReport } from '../../model/run/rehears
 import type { Clock } from '../../ports/clock.ts';
 import { buildRehearsalJson, formatRehearsalReport } from '../../report/rehearsal/rehearsal.ts';
 import type { Terminal } from '../../report/terminal/terminal.ts';
-import { Exit, type ExitCode } from '../exit-codes.ts';
-import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../file-arguments.ts';
-import { addScheduleOption, addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { Exit, type ExitCode } from '../errors/exit-codes.ts';
+import { readFileNamedOnCommandLine, writeFileNamedOnCommandLine } from '../options/file-arguments.ts';
+import { addScheduleOption, addTargetsArgument, collectRepeatedOption, parseWholeNumberOption } from '../options/options.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliActions } from '../interfaces.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliSession } from '../session.ts';

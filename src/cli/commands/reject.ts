@@ -20,7 +20,7 @@ import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { formatRejectionTable } from '../../report/updates/rejections.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { addedRejectionOutput, liftedRejectionsOutput, rejectionListOutput } from '../json/controls.ts';
 

@@ -2,14 +2,14 @@ import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatList } from '../../model/text/format.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findRequestedRun, listUnfinished, readRunToResume } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
-import { describeAcceptancesOrThrow } from '../acceptances.ts';
+import { describeAcceptancesOrThrow } from '../options/acceptances.ts';
 import type { CliActions } from '../interfaces.ts';
-import { addAcceptOption } from '../options.ts';
+import { addAcceptOption } from '../options/options.ts';
 import { noRunOutput } from '../json/status.ts';
 
 export function addResumeCommand(program: Command, session: CliSession): void {

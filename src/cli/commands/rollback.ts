@@ -6,14 +6,14 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
-import { addAcceptOption, addReasonOption } from '../options.ts';
+import { addAcceptOption, addReasonOption } from '../options/options.ts';
 import type { CliSession } from '../session.ts';
-import { presentSingleNodePlan } from '../single-node-plan.ts';
+import { presentSingleNodePlan } from '../output/single-node-plan.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
-import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import { notStartedOutput } from '../json/status.ts';
 
 interface RollbackOptions {

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { ControlRequest } from '../../engine/requests/control-requests.ts';
-import { Exit } from '../exit-codes.ts';
-import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentRun, findRequestedRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
@@ -10,7 +10,7 @@ import { wrapAdvice } from '../../report/terminal/text-layout.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
 import { cancellingOutput, controlRequestOutput } from '../json/controls.ts';
 import { noRunOutput, notStartedOutput } from '../json/status.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import type { CliActions } from '../interfaces.ts';
 

@@ -6,12 +6,12 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
-import { createPlainLogView } from '../live-view.ts';
+import { createPlainLogView } from '../output/live-view.ts';
 import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
 import { buildStepDurationStats } from '../../report/estimates/step-durations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { Exit } from '../exit-codes.ts';
-import { showRunProgressUntilEnd } from '../watch-run.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import {
   addScheduleOption,
   addAcceptOption,
@@ -19,16 +19,16 @@ import {
   addReasonOption,
   addTargetsArgument,
   type NodeAndStageFilterOptions,
-} from '../options.ts';
-import { printRunOutcome } from '../run-outcome.ts';
-import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../plan-output.ts';
+} from '../options/options.ts';
+import { printRunOutcome } from '../output/run-outcome.ts';
+import { buildPlanChangedError, formatPlanWithFindings, formatPackageListRefreshNotice } from '../output/plan-output.ts';
 import { predictWhetherRunMayStart } from '../preview-admission.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { handleKilledService, runAsSystemdService } from '../service-mode.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { handleKilledService, runAsSystemdService } from '../service/service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
-import { describeAcceptancesOrThrow } from '../acceptances.ts';
+import { describeAcceptancesOrThrow } from '../options/acceptances.ts';
 import { decodeServiceTarget } from '../../engine/service-options/run-request.ts';
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';

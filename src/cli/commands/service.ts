@@ -3,11 +3,11 @@ import { enableTimerCommand } from '../../config/schedule-checks.ts';
 import { configSchema } from '../../config/schema.ts';
 import { findServiceInstallRefusal } from '../../gates/admission/service-installation.ts';
 import type { ServiceInstaller } from '../../ports/service-installer.ts';
-import { CommandRefusedError } from '../errors.ts';
-import { Exit } from '../exit-codes.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { Exit } from '../errors/exit-codes.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
-import { printRemainingCopies } from '../remaining-copies.ts';
+import { printRemainingCopies } from '../output/remaining-copies.ts';
 
 /** These commands start or configure a systemd unit. They are refused before they change anything if the units are missing. */
 const commandsThatNeedService = ['run', 'resume', 'cancel', 'stop', 'abandon', 'drain', 'undrain', 'web on', 'web off', 'config apply'];

@@ -7,7 +7,7 @@ import { formatCveSearch } from '../../report/updates/cve-search.ts';
 import { formatMachineUpdates } from '../../report/updates/details.ts';
 import { buildInventoryJson, buildUnknownInventoryJson } from '../../report/updates/json.ts';
 import { formatInventoryOverview, formatInventorySummary } from '../../report/updates/overview.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { WebUiStatus } from '../interfaces.ts';
-import { Exit } from '../exit-codes.ts';
-import { hasJsonOption } from '../options.ts';
-import { handleWebUiActionRequest } from '../actions/page-actions.ts';
+import { Exit } from '../errors/exit-codes.ts';
+import { hasJsonOption } from '../options/options.ts';
+import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
 import type { CliSession } from '../session.ts';
 import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';

@@ -1,10 +1,10 @@
 /** Describes the field `error`, which says why a command did not succeed. */
 import type { CommanderError } from 'commander';
 import type { ConfigProblem } from '../../config/load.ts';
-import { errorCodeMeanings, getDefaultErrorCode, type ErrorCode } from '../error-codes.ts';
-import { explainError } from '../error-messages.ts';
-import { InvalidConfigError } from '../errors.ts';
-import { Exit, type ExitCode } from '../exit-codes.ts';
+import { errorCodeMeanings, getDefaultErrorCode, type ErrorCode } from '../errors/error-codes.ts';
+import { explainError } from '../errors/error-messages.ts';
+import { InvalidConfigError } from '../errors/errors.ts';
+import { Exit, type ExitCode } from '../errors/exit-codes.ts';
 import { advice, named, number, object, oneOf, optional, renderJson, text } from './json-type.ts';
 import { configProblems } from './setup.ts';
 

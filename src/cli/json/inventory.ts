@@ -1,5 +1,5 @@
 /** Describes the JSON of pending updates. */
-import type { OutdatedKernelPin } from '../../model/cluster/kernel-pin.ts';
+import type { OutdatedKernelPin } from '../../model/kernels/kernel-pin.ts';
 import type { GuestListRow } from '../../model/guests/guest.ts';
 import {
   cveFixStates,

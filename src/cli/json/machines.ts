@@ -1,6 +1,6 @@
 /** Describes how JSON output names machines, and what became of them. */
 import { parseGuestTitle, type GuestNameParts } from '../../model/guests/guest-title.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import { runOutcomes, type NamedMachineOutcome } from '../../model/run/outcome.ts';
 import { list, named, number, object, oneOf, optional, text, type Fields, type JsonType, internalField } from './json-type.ts';
 

@@ -31,7 +31,7 @@ import {
 } from './json-type.ts';
 import { guestFields, machineField, machineTitle } from './machines.ts';
 import { packageSet, withheldUpdate } from './packages.ts';
-import type { RunSchedule } from '../../model/run/run-schedule.ts';
+import type { RunSchedule } from '../../model/schedules/run-schedule.ts';
 import type { EndedWorkloads, WorkloadId } from '../../model/health/workload.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 

@@ -1,6 +1,6 @@
 /** Describes the JSON of a run's report. */
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
-import type { HookExecution } from '../../model/run/hook.ts';
+import type { HookExecution } from '../../model/hooks/hook.ts';
 import type { NodeReport, PackageReport, PlannedNodeUpdate, RunReport, RunTotals } from '../../report/run-report/run-report.ts';
 import { auditFields } from './audit.ts';
 import { acceptedFindings, findingsField } from './findings.ts';

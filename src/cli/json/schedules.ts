@@ -6,7 +6,7 @@ import type {
   LastScheduleRun,
   ScheduleStatus,
   UnpatchedMachine,
-} from '../../model/run/schedule-status.ts';
+} from '../../model/schedules/schedule-status.ts';
 import { approvalRecord } from './audit.ts';
 import { explanationFields, findings } from './findings.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';

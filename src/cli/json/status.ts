@@ -9,7 +9,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import type { OrphanedDrain } from '../../model/run/orphaned-drain.ts';
 import { runOutcomes } from '../../model/run/outcome.ts';
 import { aptProgressActions } from '../../model/run/progress.ts';
-import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import type { buildRunStatusJson } from '../../report/status/status.ts';
 import type { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { changedField, objectWithChanged } from './changed.ts';

@@ -15,7 +15,7 @@ import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { CommandRefusedError } from '../errors.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
 import { risksData } from './data-risk.ts';
 import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
 import { readGuestProfiles } from './guest-profile.ts';

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { assertNotCliOption, CommandFailedError, commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../core/command.ts';
 import { parseJsonOutput } from '../core/lenient-json.ts';
 import { matchOutputOrThrow, rawQuery, textQuery, type Query } from '../core/query.ts';
-import { getThinSnapshotVolume, type ThinPoolUsage } from '../../model/cluster/thin-pool.ts';
+import { getThinSnapshotVolume, type ThinPoolUsage } from '../../model/storage/thin-pool.ts';
 import type { CommandResult, ShellCommand } from '../../ports/shell.ts';
 
 const logSchema = z.object({ log: z.array(z.object({ log_type: z.string(), log_message: z.string() })) });

@@ -2,7 +2,7 @@
  * Asks a node whether it can use its storages and network shares right now. The status that pvestatd broadcasts cannot tell, because the
  * entry of a storage that has gone stays for five minutes.
  */
-import type { StorageState } from '../../model/run/health.ts';
+import type { StorageState } from '../../model/health/health.ts';
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { createUnparsableOutputError, matchOutputOrThrow, nonEmptyLines, rawQuery, textQuery, type Query } from '../core/query.ts';
 

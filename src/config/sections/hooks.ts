@@ -1,6 +1,6 @@
 /** Defines the settings of the entries under `hooks`. */
 import { z } from 'zod';
-import { hookScopes, type HookScope } from '../../model/run/hook.ts';
+import { hookScopes, type HookScope } from '../../model/hooks/hook.ts';
 import { explainInvalidSelector, normalizeSelectorText } from './selector-key.ts';
 import { addMissingKeyIssue, addSchemaIssue, commandArgvSchema, configEntryNameSchema, machineReferenceSchema } from './value-schemas.ts';
 

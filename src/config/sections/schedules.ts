@@ -1,6 +1,6 @@
 /** Defines the section `schedules`, and the values that its entries share with the top-level keys. */
 import { z } from 'zod';
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
 import { parseScheduleEntry } from '../../model/time/schedule.ts';
 import { rebootModes } from './nodes.ts';

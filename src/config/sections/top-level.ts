@@ -1,6 +1,6 @@
 /** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { z } from 'zod';
-import { redundancySystems } from '../../model/cluster/storage-redundancy.ts';
+import { redundancySystems } from '../../model/storage/storage-redundancy.ts';
 import { certificateSchema } from './certificates.ts';
 import { exportersSchema, prometheusSchema } from './exporters.ts';
 import { holdPathsSchema, machineSchema } from './machines.ts';

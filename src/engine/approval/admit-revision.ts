@@ -13,7 +13,7 @@ import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { addDisruptedGuests, addHooks, removeHooks } from '../../model/plan/revise-plan.ts';
 import type { Step } from '../../model/plan/step.ts';
-import { wholeRunSubject } from '../../model/run/hook.ts';
+import { wholeRunSubject } from '../../model/hooks/hook.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatList } from '../../model/text/format.ts';
 import { listHooksOfSteps } from '../hooks/plan-hooks.ts';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { sanitizeRunReason, type ApprovalRecord } from '../../model/run/audit.ts';
-import { getScheduleFilePath, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
+import { getScheduleFilePath, listStoredScheduleNames } from '../../model/schedules/run-schedule.ts';
 import type { StateStore } from '../../ports/store.ts';
 
 /** A `used` approval belongs to an unfinished run of the timer. It becomes valid again if that run leaves its work due. */

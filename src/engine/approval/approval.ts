@@ -6,7 +6,7 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
-import { defaultScheduleName, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, listStoredScheduleNames } from '../../model/schedules/run-schedule.ts';
 import { getApprovalPath, readApprovalFile } from './approval-file.ts';
 import { restoreLegacyRestartCauses } from '../../compat/possible-restarts.ts';
 import type { RunConfig } from '../../config/run-config.ts';

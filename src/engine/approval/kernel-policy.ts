@@ -13,7 +13,7 @@ import {
   listPendingKernels,
   type KernelDecisions,
   type KernelWaitPolicy,
-} from '../../model/cluster/kernel-waits.ts';
+} from '../../model/kernels/kernel-waits.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { Runtime } from '../context/runtime.ts';

@@ -1,6 +1,6 @@
 /** Ends a run that was cancelled, refused, postponed or replaced by a rollback. */
 import { runQuery } from '../../clients/core/query.ts';
-import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
+import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { runHooksAfterRun } from '../hooks/whole-run-hooks.ts';
 import { finishCancelledTurns } from '../machines/cancelled-turns.ts';
@@ -22,7 +22,7 @@ import { executeRevertSteps } from '../steps/revert-changes.ts';
 import { listUnfinishedMachines } from './unfinished-work.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
-import { type HealthProblem, listProblemCauses } from '../../model/run/health.ts';
+import { type HealthProblem, listProblemCauses } from '../../model/health/health.ts';
 import type { Rollback } from '../../model/run/rollback.ts';
 import { executeStep } from '../steps/execute-step.ts';
 import { listChangesToRevertAtHandover } from './rollback-handover.ts';

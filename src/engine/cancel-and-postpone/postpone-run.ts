@@ -9,7 +9,7 @@ import { applyJournalEntry } from '../journal/run-state-reducer.ts';
 import { isRunUnattended, type RunState } from '../journal/run-state.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { createNextWindowPause, getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
-import { hasHookRefused } from '../../model/run/hook.ts';
+import { hasHookRefused } from '../../model/hooks/hook.ts';
 import { replaceRetryCommand } from '../../model/run/retry-advice.ts';
 
 /** @returns The pause that applies, or the postponement that has been journaled. */

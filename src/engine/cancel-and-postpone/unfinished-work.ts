@@ -7,7 +7,7 @@ import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { listRestartNotesAfterCancellation } from '../machines/cancelled-turns.ts';
 import { isMachineFinishedOrSkipped, listFailureNotes } from '../machines/turn-outcome.ts';
 import { getStepStatus, hasMachineChanged, isRestartStep, isStepOfKind, isUpgradeStep, listTurnSteps } from '../turns/turn-progress.ts';
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
 import { readTurn } from '../turns/turn-state.ts';

@@ -4,13 +4,13 @@ import { installedSourceVersionsQuery } from '../../clients/apt/source-packages.
 import type { HostShell } from '../../clients/core/command.ts';
 import { optionalQuery, runQueries, tryQuery } from '../../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
-import { runningKernelQuery } from '../../clients/linux/kernel.ts';
+import { runningKernelQuery } from '../../clients/linux/kernel/kernel.ts';
 import { loadedFilesQuery } from '../../clients/linux/loaded-code.ts';
 import type { CodeInUseFacts } from '../../model/cves/fix-state.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { listPackagesNewerThanInterpreter } from '../../model/cves/interpreters.ts';
-import { readLoadedDrivers } from '../../clients/linux/dkms.ts';
+import { readLoadedDrivers } from '../../clients/linux/kernel/dkms.ts';
 
 /** Returns `undefined` if the machine does not respond or its installed packages cannot be read. */
 export async function readCodeInUse(hostShell: HostShell): Promise<CodeInUseFacts | undefined> {

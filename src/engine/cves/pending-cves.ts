@@ -1,7 +1,7 @@
 /** Finds the CVEs that the pending updates of one machine name. Each changelog is read once and then cached. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { runningKernelQuery } from '../../clients/linux/kernel.ts';
+import { runningKernelQuery } from '../../clients/linux/kernel/kernel.ts';
 import { extractCveIds } from '../../model/cves/changelog.ts';
 import {
   getKernelImageRelease,

@@ -19,7 +19,7 @@ import { minutesToMs } from '../waiting/step-limits.ts';
 import { unwrapQueryResultOrThrow } from '../errors/transient-errors.ts';
 import { retryTransientErrors } from '../errors/retry.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { hasHookRefused, type HookSubject } from '../../model/run/hook.ts';
+import { hasHookRefused, type HookSubject } from '../../model/hooks/hook.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { ignoringControlRequests } from '../requests/control-requests.ts';
 import { getStepDisruption } from '../../model/plan/step-disruption.ts';

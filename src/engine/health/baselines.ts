@@ -3,7 +3,7 @@ import { mergeBaselines } from '../../gates/machine-health/health-baseline.ts';
 import { isVmidReused } from '../../model/guests/guest.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import type { GuestHealthBaseline, MachineBaseline } from '../../model/run/health.ts';
+import type { GuestHealthBaseline, MachineBaseline } from '../../model/health/health.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { MachinePatchStage, RecoveryProbeTarget } from '../context/runtime.ts';
 import { replaceEditedChecks } from './configured-checks.ts';

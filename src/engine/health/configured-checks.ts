@@ -2,7 +2,7 @@
 import { getGuestSettings, getMachineSettings } from '../../config/machine-settings.ts';
 import { parseServiceChecks, type ServiceCheck } from '../../model/network/service-check.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import type { HealthSubject, MachineBaseline } from '../../model/run/health.ts';
+import type { HealthSubject, MachineBaseline } from '../../model/health/health.ts';
 import { getUrlAddress, isShortened } from '../../model/secrets/public-form.ts';
 import type { RunContext } from '../context/run-context.ts';
 

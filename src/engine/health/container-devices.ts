@@ -4,7 +4,7 @@ import { deviceNumberQuery } from '../../clients/linux/devices.ts';
 import { guestConfigsQuery } from '../../clients/proxmox/guests/guest-config.ts';
 import { findDeviceRegression, listBoundDevicePaths } from '../../gates/machine-health/container-devices.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
-import type { DeviceBaseline, MachineBaseline } from '../../model/run/health.ts';
+import type { DeviceBaseline, MachineBaseline } from '../../model/health/health.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../errors/transient-errors.ts';
 

@@ -1,7 +1,7 @@
 /** Runs a final health check on everything that the run has touched. */
 import { listDownNodesAndGuests } from '../../gates/machine-health/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { buildRecoveryTargets, isAwaitingOwnVerification, listFinalBaselines, listPatchedMachines } from './baselines.ts';

@@ -17,7 +17,7 @@ import {
   type HealthSubject,
   type MachineBaseline,
   type ShareServer,
-} from '../../model/run/health.ts';
+} from '../../model/health/health.ts';
 import { ShellError } from '../../ports/shell.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
 import { retryTransientErrors } from '../errors/retry.ts';

@@ -22,8 +22,8 @@ import {
 import { uptimeQuery } from '../../clients/linux/host.ts';
 import { openrcCrashedServicesQuery, openrcEnabledServicesQuery, openrcStartedServicesQuery } from '../../clients/linux/openrc-services.ts';
 import { dockerContainersQuery, machineTimeQuery, podmanContainersQuery } from '../../clients/linux/os-facts.ts';
-import { runsSystemdQuery } from '../../clients/linux/systemd.ts';
-import { activeTriggersQuery, unitFactsQuery, userLingersQuery } from '../../clients/linux/unit-facts.ts';
+import { runsSystemdQuery } from '../../clients/linux/systemd/systemd.ts';
+import { activeTriggersQuery, unitFactsQuery, userLingersQuery } from '../../clients/linux/systemd/unit-facts.ts';
 import { listServiceWorkloads, type UnitFacts } from '../../model/health/systemd-units.ts';
 import {
   findWorkload,

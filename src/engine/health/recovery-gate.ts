@@ -11,7 +11,7 @@ import {
   type GuestHealthBaseline,
   type HealthProblem,
   type MachineBaseline,
-} from '../../model/run/health.ts';
+} from '../../model/health/health.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';

@@ -14,11 +14,11 @@ import {
   type NodeUseObservation,
   type ServedResourceRegression,
 } from '../../gates/machine-health/health-baseline.ts';
-import { listGuestShares } from '../../model/cluster/mounts.ts';
+import { listGuestShares } from '../../model/storage/mounts.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { knownValue, mapQueryResult, valueOrDefault } from '../../model/query-result.ts';
-import type { NodeResourceUse, ServedResources } from '../../model/run/health.ts';
+import type { NodeResourceUse, ServedResources } from '../../model/health/health.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../context/run-context.ts';
 import { UnreadableStateError } from '../errors/transient-errors.ts';
 

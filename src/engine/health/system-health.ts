@@ -9,7 +9,7 @@ import {
   globalIpAddressesQuery,
   listeningPortsQuery,
 } from '../../clients/linux/os-facts.ts';
-import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd.ts';
+import { failedUnitsQuery, hasBootedQuery } from '../../clients/linux/systemd/systemd.ts';
 import {
   listMissingNofailShares,
   listNameResolutionRegressions,
@@ -17,7 +17,7 @@ import {
 } from '../../gates/machine-health/health-baseline.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import type { SystemBaseline } from '../../model/run/health.ts';
+import type { SystemBaseline } from '../../model/health/health.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../errors/transient-errors.ts';

@@ -8,9 +8,9 @@ import {
   keepHookLogCommand,
   removeHookFilesCommand,
   startHookUnitCommand,
-} from '../../clients/linux/hook-unit.ts';
-import { unitStateQuery } from '../../clients/linux/systemd.ts';
-import { hookUnitName } from '../../clients/linux/unit-names.ts';
+} from '../../clients/linux/systemd/hook-unit.ts';
+import { unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
+import { hookUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import {
   buildHookEnvironment,
   countResumedPauses,
@@ -19,8 +19,8 @@ import {
   type HookCall,
   type HookCompletion,
   type HookExecution,
-} from '../../model/run/hook.ts';
-import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
+} from '../../model/hooks/hook.ts';
+import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';
 import { formatList } from '../../model/text/format.ts';

@@ -1,8 +1,8 @@
 /** Handles the "after" commands that are due, but have left the configuration, which is the only place that has their arguments. */
 import type { HookConfig } from '../../config/sections/hooks.ts';
 import { hasAfterHookFailed } from '../../gates/run-control/hooks.ts';
-import { formatHookTitle, type HookCall } from '../../model/run/hook.ts';
-import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
+import { formatHookTitle, type HookCall } from '../../model/hooks/hook.ts';
+import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { findLastHookExecution } from './execute-hook.ts';

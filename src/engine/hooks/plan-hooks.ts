@@ -6,8 +6,8 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { Step } from '../../model/plan/step.ts';
-import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/run/hook.ts';
-import { maskPlannedHook } from '../../model/run/hook-secrets.ts';
+import { wholeRunSubject, type HookSubject, type PlannedHook } from '../../model/hooks/hook.ts';
+import { maskPlannedHook } from '../../model/hooks/hook-secrets.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { PlannedMachine, Runtime } from '../context/runtime.ts';
 

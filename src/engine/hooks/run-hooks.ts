@@ -4,7 +4,7 @@
  *
  * Hooks are journal events, not steps. Plans and journals hold only a command's public form, so what runs comes from the configuration.
  */
-import { getUnmaskedHookLog } from '../../clients/linux/hook-unit.ts';
+import { getUnmaskedHookLog } from '../../clients/linux/systemd/hook-unit.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { resolvedPathQuery } from '../../clients/linux/namei.ts';
 import type { HookConfig } from '../../config/sections/hooks.ts';
@@ -25,8 +25,8 @@ import {
   type HookCompletion,
   type HookPhase,
   type HookSubject,
-} from '../../model/run/hook.ts';
-import { isHookCommandMasked } from '../../model/run/hook-secrets.ts';
+} from '../../model/hooks/hook.ts';
+import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/temporary-change.ts';
 import { formatDuration } from '../../model/text/format.ts';

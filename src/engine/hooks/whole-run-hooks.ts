@@ -1,8 +1,8 @@
 /** Runs the hooks that are configured with `for: run`, at the start and at the end of a run. */
 import { callsWholeRunHooks } from '../../gates/run-control/hooks.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
-import { formatHookRecordTitle, formatHookTitle, wholeRunSubject } from '../../model/run/hook.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
+import { formatHookRecordTitle, formatHookTitle, wholeRunSubject } from '../../model/hooks/hook.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { runAfterHooks, runBeforeHooks, warnAboutFailedHooks } from './run-hooks.ts';
 import { ignoringControlRequests } from '../requests/control-requests.ts';

@@ -23,7 +23,7 @@ import {
   type StepStateBase,
 } from './run-state.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../model/run/pause.ts';
-import { countResumedPauses, type HookCall } from '../../model/run/hook.ts';
+import { countResumedPauses, type HookCall } from '../../model/hooks/hook.ts';
 import { addClockReading } from '../../model/time/clock-changes.ts';
 import { replacePackageSet } from '../../model/plan/revise-plan.ts';
 import { toNoteFields, listCauses, toRemark } from '../../model/run/cause.ts';

@@ -4,14 +4,14 @@ import type { RunEventPayload, StepCrashRecoveryData, UnfinishedMachine } from '
 import type { Finding } from '../../model/run/finding.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import type { TemporaryGuestChange, TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { ClockPeriod } from '../../model/time/clock-changes.ts';
 import { buildNodeStepId, type RebootStep, type Step, type StepId } from '../../model/plan/step.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
-import type { HookExecution } from '../../model/run/hook.ts';
+import type { HookExecution } from '../../model/hooks/hook.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { PauseCode, Postponement } from '../../model/run/pause.ts';
 import type { GuestIdentity } from '../../model/guests/guest.ts';

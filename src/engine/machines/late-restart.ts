@@ -5,7 +5,7 @@
  * A plan has a `restart` step if the restart is certain. Otherwise it has a `lateRestart`, which its `restartCauses` announce as possible.
  * A restart that was not announced is left as remaining work.
  */
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import { restartsGuestsForFixes } from '../../config/fix-restarts.ts';
 import type { MachineSettings } from '../../config/guest-patching.ts';
 import { getMachineSettings, withCurrentGuest } from '../../config/machine-settings.ts';

@@ -16,7 +16,7 @@ import type { RunContext } from '../context/run-context.ts';
 import type { PatchDurationEstimate } from '../context/runtime.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
-import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 /**

@@ -5,7 +5,7 @@ import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { listUpdatesLeftByApproval } from '../../model/plan/left-by-approval.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type SkipReason } from '../../model/plan/plan.ts';
 import { listRemainingCauses } from '../../model/run/event.ts';
-import { isScheduleSuccess, type UnpatchedMachine } from '../../model/run/schedule-status.ts';
+import { isScheduleSuccess, type UnpatchedMachine } from '../../model/schedules/schedule-status.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { listRemainingWorkNotes } from '../turns/remaining-work.ts';
@@ -16,7 +16,7 @@ import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
-import { listProblemCauses } from '../../model/run/health.ts';
+import { listProblemCauses } from '../../model/health/health.ts';
 import { findWave } from '../journal/turn-waves.ts';
 
 export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {

@@ -8,7 +8,7 @@ import type { HostShell } from '../../clients/core/command.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
-import { isProxmoxVeRepository, isThirdPartyRepository } from '../../model/cluster/repository-origin.ts';
+import { isProxmoxVeRepository, isThirdPartyRepository } from '../../model/packages/repository-origin.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 
 /** Every package with a file in a folder owns that folder too. */

@@ -2,7 +2,7 @@
 import { listSelectingKeys } from '../../config/guest-patching.ts';
 import { listReservedWork } from '../../gates/run-control/reservations.ts';
 import type { Reservation } from '../../model/run/reservation.ts';
-import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { listChangedNodes, listUnverifiedNodes } from '../outcome/changed-nodes.ts';
 import { includesWindowWait, listActiveGuestMoves, type RunState } from '../journal/run-state.ts';
 import { describePausedRun } from './holding-run.ts';

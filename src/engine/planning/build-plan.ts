@@ -7,7 +7,7 @@ import { creditRestartByNodes, markGuestsToPatchBeforeNodes } from './before-nod
 import { isLimitedToNodes, type Runtime, type MachinePatchStage, type StagePlan } from '../context/runtime.ts';
 import { listPlannedHooks, markMachineWithHooks } from '../hooks/plan-hooks.ts';
 import { withDisruptedGuests } from '../approval/disrupted-guests.ts';
-import { addSeriesDecisions } from '../../model/cluster/kernel-waits.ts';
+import { addSeriesDecisions } from '../../model/kernels/kernel-waits.ts';
 import { limitPlanToApproval } from '../approval/approved-versions.ts';
 import { findEndedWorkloads } from './ended-workloads.ts';
 import { findAffectedBackupJobs } from '../backup-jobs/backup-jobs.ts';

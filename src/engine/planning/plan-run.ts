@@ -17,7 +17,7 @@ import type { ApprovalRecord } from '../../model/run/audit.ts';
 import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { maskRepositoryPaths } from '../../model/cluster/repository-paths.ts';
+import { maskRepositoryPaths } from '../../model/packages/repository-paths.ts';
 import { deleteApproval, readApprovedPlan, saveUsedApproval } from '../approval/approval.ts';
 import { readClusterHoldForScheduledRun } from '../holds/cluster-hold.ts';
 import type { RunContext } from '../context/run-context.ts';
@@ -30,7 +30,7 @@ import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { clusterStateLayout, planLayout, toStored } from '../../model/stored-names.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listShortWindowFindings } from '../maintenance-windows/short-windows.ts';
-import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */

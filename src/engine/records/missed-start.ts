@@ -1,6 +1,6 @@
 /** Keeps a run that was paused across a start of its schedule from passing its nodes off as up to date. */
 import type { MachineRecord } from '../../model/records/machine-record.ts';
-import { formatScheduleOption, getScheduleName } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption, getScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 const cause = 'it has missed a scheduled start during a pause, and the resumed run installed only the updates from before that';

@@ -1,6 +1,6 @@
 /** Gives an open problem to each node that a postponed run has not completed. The schedule's status has the obstacle itself. */
 import type { MachineRecord } from '../../model/records/machine-record.ts';
-import { formatScheduleOption, getScheduleName } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption, getScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { RunState } from '../journal/run-state.ts';
 
 const cause = 'its scheduled run was postponed';

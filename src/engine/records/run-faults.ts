@@ -17,10 +17,10 @@ import { findScheduleOfRun } from '../paused-runs/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingCauses } from '../../model/run/event.ts';
-import { formatHookRecordTitle, hasHookSucceeded } from '../../model/run/hook.ts';
+import { formatHookRecordTitle, hasHookSucceeded } from '../../model/hooks/hook.ts';
 import { formatCause, listCauses, type Cause } from '../../model/run/cause.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
-import { listProblemCauses } from '../../model/run/health.ts';
+import { listProblemCauses } from '../../model/health/health.ts';
 import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 

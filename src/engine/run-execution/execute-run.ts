@@ -1,8 +1,8 @@
 /** Executes the remaining steps of a run until it ends or pauses. The caller must already hold the local lock and the cluster lock. */
 import { setMaxListeners } from 'node:events';
 import { runQueries } from '../../clients/core/query.ts';
-import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd.ts';
-import { rebootUnitName } from '../../clients/linux/unit-names.ts';
+import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
+import { rebootUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
@@ -37,7 +37,7 @@ import { findDrainedNode } from '../journal/drained-node.ts';
 import { withUndrainAdvice } from '../requests/undrain-request.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { postponeIfHarmless } from '../cancel-and-postpone/postpone-run.ts';
 import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
 

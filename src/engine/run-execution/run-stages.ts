@@ -1,5 +1,5 @@
 /** Runs the stages in order: first planning, then the nodes, then the machines of each later stage. */
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import type { RunEventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { listPostRunGuestProblems } from '../../model/guests/final-guest-state.ts';
@@ -32,7 +32,7 @@ import { isRunBoundToPlan, mayHaveNewerLists } from '../../gates/admission/plan-
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
 import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../approval/admit-revision.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import { isAtOrAfter } from '../../model/time/age.ts';
 import { readTimeline } from '../journal/timeline.ts';
 import { getRunOutcome, wasTurnSkipped } from '../outcome/outcome.ts';

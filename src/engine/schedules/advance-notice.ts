@@ -1,6 +1,6 @@
 /** Records which upcoming timer run has been announced, so that the notification is sent only once, even after a reboot. */
 import type { Finding } from '../../model/run/finding.ts';
-import { defaultScheduleName, getScheduleFilePath } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, getScheduleFilePath } from '../../model/schedules/run-schedule.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { getLocalDay } from '../../model/time/time-zone.ts';
 

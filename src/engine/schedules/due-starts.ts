@@ -3,7 +3,7 @@ import { listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { listStartsMs } from '../../model/time/schedule-times.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
-import type { HoldingRun } from '../../model/run/schedule-status.ts';
+import type { HoldingRun } from '../../model/schedules/schedule-status.ts';
 
 /** systemd may fire a timer a minute late, and it ignores that if the service has been started meanwhile. */
 const toleranceMs = 120_000;

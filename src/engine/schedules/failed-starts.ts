@@ -1,16 +1,16 @@
 /** Reads the starts that were lost because the node was off, the timer did not fire, or the service failed before it could record anything. */
 import { hasNamedSchedules, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listStartsMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readLastStartAttempt, type LastRunStartAttempt, saveMissedStart } from '../stored-runs/last-start.ts';
 import { addDueStarts, getFreshSinceMs } from './due-starts.ts';
 import { describeMissedStart } from './missed-starts.ts';
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { timerDelayQuery } from '../../clients/linux/timer-schedule.ts';
+import { timerDelayQuery } from '../../clients/linux/systemd/timer-schedule.ts';
 import { isHeldAt } from '../../model/cluster/hold.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { readClusterHoldFile } from '../holds/cluster-hold.ts';

@@ -1,6 +1,6 @@
 /** Decides what becomes of a schedule's start if the service ends, for example by a kill, before the run has begun or was refused. */
 import type { Finding } from '../../model/run/finding.ts';
-import type { FailedScheduleStart } from '../../model/run/schedule-status.ts';
+import type { FailedScheduleStart } from '../../model/schedules/schedule-status.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 
 const maxInterruptions = 3;

@@ -2,8 +2,8 @@
 import { findSchedule, hasNamedSchedules, packagedTime } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
-import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/run/schedule-status.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';

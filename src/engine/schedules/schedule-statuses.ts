@@ -3,7 +3,7 @@ import { applyRunSchedule, listSchedules, type Schedule } from '../../config/sch
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isScheduleHeldUp, isScheduleStale, type LastScheduleRun, type ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { isScheduleHeldUp, isScheduleStale, type LastScheduleRun, type ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import { findNextStartMs } from '../../model/time/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readMetricsHistory } from '../stored-runs/metrics-history.ts';

@@ -8,13 +8,13 @@
  * `share/arm-wake-timer`.
  */
 import { runQuery } from '../../clients/core/query.ts';
-import { timerUnitQuery } from '../../clients/linux/timer-schedule.ts';
+import { timerUnitQuery } from '../../clients/linux/systemd/timer-schedule.ts';
 import { findSchedule, hasNamedSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import { defaultScheduleName, type RunSchedule } from '../../model/run/run-schedule.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import { defaultScheduleName, type RunSchedule } from '../../model/schedules/run-schedule.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { listRuns } from '../stored-runs/stored-runs.ts';
 import { readCancelRequest } from '../requests/control-requests.ts';

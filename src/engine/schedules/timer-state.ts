@@ -1,7 +1,7 @@
 /** Compares `proxroll.timer` with the configuration, because a drop-in may have given it other times. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { tryQuery } from '../../clients/core/query.ts';
-import { timerUnitQuery, type TimerUnit } from '../../clients/linux/timer-schedule.ts';
+import { timerUnitQuery, type TimerUnit } from '../../clients/linux/systemd/timer-schedule.ts';
 import { getConfiguredCalendars, isTimerOverridden } from '../../config/schedule-checks.ts';
 import type { Runtime } from '../context/runtime.ts';
 

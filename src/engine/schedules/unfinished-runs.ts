@@ -1,7 +1,7 @@
 /** Reads what each unfinished run waits for, and when the timer continues it. */
 import { applyRunSchedule, listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { Ports } from '../../ports/ports.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { listUnfinishedRuns, readCancelRequestOf } from '../stored-runs/stored-runs.ts';

@@ -1,12 +1,12 @@
 /** Brings the queue up to date: it adds the starts and retries that have fallen due, and takes out those that were missed. */
 import { tryQuery } from '../../clients/core/query.ts';
-import { timerDelayQuery } from '../../clients/linux/timer-schedule.ts';
+import { timerDelayQuery } from '../../clients/linux/systemd/timer-schedule.ts';
 import { findSchedule, hasNamedSchedules } from '../../config/schedules.ts';
 import type { RunTrigger } from '../../gates/admission/admission.ts';
 import { isHeldAt } from '../../model/cluster/hold.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { readClusterHoldFile } from '../holds/cluster-hold.ts';
 import {
   addDueStarts,

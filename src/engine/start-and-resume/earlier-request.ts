@@ -4,7 +4,7 @@
  * A request names the systemd invocation to which it was sent. One for an earlier invocation stays if an unfinished run has yet to obey it.
  */
 import { tryQuery } from '../../clients/core/query.ts';
-import { proxrollServiceStateQuery } from '../../clients/linux/proxroll-units.ts';
+import { proxrollServiceStateQuery } from '../../clients/linux/systemd/proxroll-units.ts';
 import { findUnfinishedRun, isRunAddressed } from '../stored-runs/stored-runs.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { clearControlRequest, readAddressedRequest } from '../requests/control-requests.ts';

@@ -1,7 +1,7 @@
 /** Decides whether a run resumes after its service was killed. The unit resumes the run if the resume marker is still there afterwards. */
 import { z } from 'zod';
 import { runQuery } from '../../clients/core/query.ts';
-import { isShuttingDownQuery } from '../../clients/linux/systemd.ts';
+import { isShuttingDownQuery } from '../../clients/linux/systemd/systemd.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Ports } from '../../ports/ports.ts';
 import { Journal } from '../journal/journal.ts';

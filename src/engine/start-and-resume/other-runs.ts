@@ -9,7 +9,7 @@ import { readMachineRecords } from '../records/record-store.ts';
 import { excludeAllNodes, type MachinePatchStage, type Runtime } from '../context/runtime.ts';
 import { findReservation } from '../paused-runs/reservations.ts';
 import { findSchedule } from '../../config/schedules.ts';
-import { getScheduleName } from '../../model/run/run-schedule.ts';
+import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { listStartsMs } from '../../model/time/schedule-times.ts';
 
 /**

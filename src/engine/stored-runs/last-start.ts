@@ -9,8 +9,8 @@ import { maskOldDocument } from '../../compat/old-documents.ts';
 import { fromStored, lastStartLayout, toStored } from '../../model/stored-names.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { defaultScheduleName, getScheduleFilePath, listStoredScheduleNames } from '../../model/run/run-schedule.ts';
-import type { MissedStart } from '../../model/run/schedule-status.ts';
+import { defaultScheduleName, getScheduleFilePath, listStoredScheduleNames } from '../../model/schedules/run-schedule.ts';
+import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 
 const getPath = (schedule: string): string => getScheduleFilePath(schedule, 'last-start.json');
 

@@ -7,7 +7,7 @@ import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
-import { addHookCommandHashes } from '../../model/run/hook-secrets.ts';
+import { addHookCommandHashes } from '../../model/hooks/hook-secrets.ts';
 import { listPlanWidenings, type PlanComparison, type PlanWidening } from './plan-differences.ts';
 import { isDisruptionCovered, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../model/run/node-limit.ts';

@@ -14,8 +14,8 @@ import { listChangedPlanDetails } from '../../model/plan/plan-facts.ts';
 import { findPlannedBackup, listLostProtections } from '../../model/plan/protection.ts';
 import { getStepKindWithoutStage, listPlannedCephRestarts, findStepDefinition } from '../../model/plan/step.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
-import { describePlannedHook, wholeRunSubject, type HookCall, type HookPhase, type PlannedHook } from '../../model/run/hook.ts';
-import { hashHookCommand, identifyHookCommand } from '../../model/run/hook-secrets.ts';
+import { describePlannedHook, wholeRunSubject, type HookCall, type HookPhase, type PlannedHook } from '../../model/hooks/hook.ts';
+import { hashHookCommand, identifyHookCommand } from '../../model/hooks/hook-secrets.ts';
 import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 
 /** `packages` is governed by `on_repository_change`, and `scope` by whether the run is bound to its plan. `undo` pauses every run. */

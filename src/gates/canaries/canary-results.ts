@@ -4,7 +4,7 @@
  * An update is `untried`, `passed`, `failed` or `suspected`. A failure lists the versions that were tried together. Once one of them is
  * gone, the others are `suspected`, and are tried again. A canary that could not be restarted leaves no record.
  */
-import type { CanaryFailure, CanaryRecord, FailedReturn } from '../../model/cluster/canary-record.ts';
+import type { CanaryFailure, CanaryRecord, FailedReturn } from '../../model/kernels/canary-record.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../model/cluster/node.ts';
 import type { GuestKind } from '../../model/guests/guest.ts';

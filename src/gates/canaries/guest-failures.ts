@@ -3,9 +3,9 @@
  * its new guest packages together. Taking one of them back clears nothing by itself: the guests have to work there again.
  */
 import { isFailedReturn, isSameVersion, listUpdates } from './canary-results.ts';
-import type { FailedGuest, FailedReturn } from '../../model/cluster/canary-record.ts';
+import type { FailedGuest, FailedReturn } from '../../model/kernels/canary-record.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { KernelRecord, UpdateTrials } from '../../model/cluster/update-trials.ts';
+import type { KernelRecord, UpdateTrials } from '../../model/kernels/update-trials.ts';
 import { isKnownToBeRunning } from '../../model/guests/guest.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 import { compareVersions } from '../../model/packages/version.ts';

@@ -5,7 +5,7 @@
 import { mayGuestBeRunning, type GuestFacts, type GuestVolume } from '../../model/guests/guest.ts';
 import type { NodeFacts } from '../../model/cluster/node.ts';
 import { listServersOfStorage, type ClusterState } from '../../model/cluster/cluster-state.ts';
-import { listGuestPathMounts, listGuestShares, type NetworkShare } from '../../model/cluster/mounts.ts';
+import { listGuestPathMounts, listGuestShares, type NetworkShare } from '../../model/storage/mounts.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { leadsThroughGuest, listNodesRoutedToQdevice } from './routers.ts';
 

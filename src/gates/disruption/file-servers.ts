@@ -1,5 +1,5 @@
 /** Recognises the machines that serve files, and the guests whose shares other guests mount by themselves. */
-import type { GuestHealthBaseline, ShareServer } from '../../model/run/health.ts';
+import type { GuestHealthBaseline, ShareServer } from '../../model/health/health.ts';
 
 interface RecordedBaselines {
   readonly baselines: readonly { readonly guests: readonly GuestHealthBaseline[] }[];

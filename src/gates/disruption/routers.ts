@@ -1,6 +1,6 @@
 /** Decides what the cluster loses while a guest that routes its traffic is down. Routes to storages are in `dependencies.ts`. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { NetworkRoute, RouteTopology } from '../../model/cluster/routes.ts';
+import type { NetworkRoute, RouteTopology } from '../../model/network/routes.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import { formatShortList } from '../../model/text/format.ts';
 

@@ -3,10 +3,10 @@
  * it or leaves it again, or by the verdict on the node's health.
  */
 import type { Config } from '../../config/schema.ts';
-import { findNewestProxmoxKernel } from '../../model/cluster/kernel-waits.ts';
+import { findNewestProxmoxKernel } from '../../model/kernels/kernel-waits.ts';
 import type { NodeProblem } from '../../model/cluster/node-health.ts';
 import type { HostFacts, NodeFacts } from '../../model/cluster/node.ts';
-import type { KernelFailure, KernelRecord } from '../../model/cluster/update-trials.ts';
+import type { KernelFailure, KernelRecord } from '../../model/kernels/update-trials.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 import { mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand } from '../../model/run/rollback.ts';

@@ -2,10 +2,10 @@
  * The one place where a kernel's record changes, and where a node's problems and a run's pauses become a failure of its kernel. Most
  * problems are judged again each time, so a repair ends them. Faults and crashes are stored, because a reboot would hide them.
  */
-import { isKernelFault } from '../../model/cluster/kernel-faults.ts';
-import { listNewKernelErrors } from '../../model/cluster/kernel-messages.ts';
+import { isKernelFault } from '../../model/kernels/kernel-faults.ts';
+import { listNewKernelErrors } from '../../model/kernels/kernel-messages.ts';
 import type { NodeHealthArea, NodeProblem } from '../../model/cluster/node-health.ts';
-import { noRun, type KernelFailure, type KernelRecord } from '../../model/cluster/update-trials.ts';
+import { noRun, type KernelFailure, type KernelRecord } from '../../model/kernels/update-trials.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';

@@ -8,7 +8,7 @@ import {
   getKernelSeries,
   listPendingKernels,
   type KernelWaitPolicy,
-} from '../../model/cluster/kernel-waits.ts';
+} from '../../model/kernels/kernel-waits.ts';
 import type { PackageChange, WithheldVersion } from '../../model/packages/package-set.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 import type { KernelSeriesChange } from '../../model/packages/kernel-series-change.ts';

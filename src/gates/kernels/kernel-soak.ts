@@ -1,11 +1,11 @@
 /** Decides what an observation of the lead node adds to its kernel records: how long it has run its kernel, and with which faults. */
 import assert from 'node:assert/strict';
 import type { Config } from '../../config/schema.ts';
-import type { BootHistory } from '../../model/cluster/boot-history.ts';
+import type { BootHistory } from '../../model/kernels/boot-history.ts';
 import { getNodeOrThrow, type ClusterState } from '../../model/cluster/cluster-state.ts';
-import { isKernelFault } from '../../model/cluster/kernel-faults.ts';
+import { isKernelFault } from '../../model/kernels/kernel-faults.ts';
 import type { NodeProblem } from '../../model/cluster/node-health.ts';
-import { listKernelRecords, noRun, type KernelRecord, type KernelSoak } from '../../model/cluster/update-trials.ts';
+import { listKernelRecords, noRun, type KernelRecord, type KernelSoak } from '../../model/kernels/update-trials.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';

@@ -11,9 +11,9 @@ import {
   type LeadNodeDecision,
   type LeadNodeStatus,
   type LeadNodeTrial,
-} from '../../model/cluster/kernel-waits.ts';
+} from '../../model/kernels/kernel-waits.ts';
 import type { NodeProblem } from '../../model/cluster/node-health.ts';
-import type { KernelRecord } from '../../model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../model/kernels/update-trials.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { PackageChange, WithheldVersion } from '../../model/packages/package-set.ts';
 import { compareVersions } from '../../model/packages/version.ts';

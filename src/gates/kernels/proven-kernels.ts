@@ -4,7 +4,7 @@
  */
 import type { NodeHealthVerdict, NodeProblem } from '../../model/cluster/node-health.ts';
 import type { HostFacts, NodeFacts } from '../../model/cluster/node.ts';
-import type { KernelRecord } from '../../model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../model/kernels/update-trials.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 
 const provingUptimeS = 5 * 86_400;

@@ -1,5 +1,5 @@
 /** Decides which of a node's boots ended in a way that nobody asked for: a panic, a watchdog reset, a hang or a power cut. */
-import type { BootFindings, BootHistory, JournaledBoot } from '../../model/cluster/boot-history.ts';
+import type { BootFindings, BootHistory, JournaledBoot } from '../../model/kernels/boot-history.ts';
 
 /** Boot ids are those of the kernel, without the count of soft reboots. */
 export interface WatchedBoots {

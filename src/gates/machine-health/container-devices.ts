@@ -1,7 +1,7 @@
 /** Decides whether a container still has the devices of its node. With an optional mount or a stale cgroup rule, it starts without them. */
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { DeviceBaseline } from '../../model/run/health.ts';
+import type { DeviceBaseline } from '../../model/health/health.ts';
 
 /** These have fixed numbers on every node, or, for USB, paths that differ after each boot. */
 const ignoredPathPattern = /^\/dev\/(net(\/tun)?|fuse|kvm|null|u?random|shm(\/.*)?|bus\/usb(\/.*)?)\/?$/;

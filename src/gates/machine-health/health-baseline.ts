@@ -4,7 +4,7 @@ import { isGuestConfiguredForPatching, findMachineConfigByVmid, getMachineSshTar
 import type { Config } from '../../config/schema.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { MachineBaseline, NodeResourceUse, ServedResources, StorageState, SystemBaseline } from '../../model/run/health.ts';
+import type { MachineBaseline, NodeResourceUse, ServedResources, StorageState, SystemBaseline } from '../../model/health/health.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { parseWorkload, type WorkloadReading } from '../../model/health/workload.ts';

@@ -1,6 +1,6 @@
 /** The recovery gate checks that everything that worked before the run disrupted it works again afterwards. */
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import type { TemporaryChange } from '../../model/run/temporary-change.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';

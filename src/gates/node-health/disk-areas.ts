@@ -1,7 +1,7 @@
 /** Compares a node's ZFS pools and the redundancy of its DRBD, multipath and GlusterFS volumes with its baseline. */
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../model/cluster/node.ts';
-import type { RedundantStorageFacts, VolumeBaseline } from '../../model/cluster/storage-redundancy.ts';
+import type { RedundantStorageFacts, VolumeBaseline } from '../../model/storage/storage-redundancy.ts';
 import { knownValue } from '../../model/query-result.ts';
 import { listRedundancyShortfalls } from '../storage/storage-redundancy.ts';
 import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';

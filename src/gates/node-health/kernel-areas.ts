@@ -1,9 +1,9 @@
 /** Judges which kernel a node runs, what that has logged since the baseline, and its crashes. */
-import { describeBootFindings, judgeBootFindings } from '../../model/cluster/boot-history.ts';
-import { formatNewKernelErrors, listNewKernelErrors } from '../../model/cluster/kernel-messages.ts';
+import { describeBootFindings, judgeBootFindings } from '../../model/kernels/boot-history.ts';
+import { formatNewKernelErrors, listNewKernelErrors } from '../../model/kernels/kernel-messages.ts';
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
-import { classifyKernelMessage, isKernelFault, listIscsiOutageErrors } from '../../model/cluster/kernel-faults.ts';
+import { classifyKernelMessage, isKernelFault, listIscsiOutageErrors } from '../../model/kernels/kernel-faults.ts';
 
 export function compareRunningKernel({ observed: { fallback } }: NodeHealthQuestion): readonly Difference[] {
   if (fallback === undefined) return [];

@@ -1,7 +1,7 @@
 /** Decides whether anything speaks against a node whose rollback is called off. What cannot be read counts as damage. */
 import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { noUpdateTrials } from '../../model/cluster/update-trials.ts';
+import { noUpdateTrials } from '../../model/kernels/update-trials.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { assessRepair } from '../rollback/repair.ts';
 import { judgeNodeByRecord } from './watched-nodes.ts';

@@ -2,9 +2,9 @@
 import { getLeadNode } from '../../config/node-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { isKernelFault } from '../../model/cluster/kernel-faults.ts';
+import { isKernelFault } from '../../model/kernels/kernel-faults.ts';
 import type { NodeHealthVerdict, NodeProblem } from '../../model/cluster/node-health.ts';
-import { listKernelRecords, type KernelRecord } from '../../model/cluster/update-trials.ts';
+import { listKernelRecords, type KernelRecord } from '../../model/kernels/update-trials.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { getAcceptanceId } from '../admission/acceptance.ts';
 import { findStoredFailure, getSuspectKernelKey } from '../kernels/failed-kernels.ts';

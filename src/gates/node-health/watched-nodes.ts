@@ -2,10 +2,10 @@
 import { isNodeExcluded } from '../../config/node-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { listNewKernelErrors } from '../../model/cluster/kernel-messages.ts';
+import { listNewKernelErrors } from '../../model/kernels/kernel-messages.ts';
 import type { NodeHealthVerdict, NodeObservation } from '../../model/cluster/node-health.ts';
 import type { NodeFacts } from '../../model/cluster/node.ts';
-import { listKernelRecords, type KernelRecord } from '../../model/cluster/update-trials.ts';
+import { listKernelRecords, type KernelRecord } from '../../model/kernels/update-trials.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault } from '../../model/query-result.ts';

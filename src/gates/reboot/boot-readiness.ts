@@ -1,6 +1,6 @@
 /** Decides whether a node will come back from a reboot. */
 import { formatList } from '../../model/text/format.ts';
-import { listKernelsWithHeaders, type DkmsFacts } from '../../model/cluster/boot.ts';
+import { listKernelsWithHeaders, type DkmsFacts } from '../../model/kernels/boot.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { BootLoader, BootPartition, HostFacts } from '../../model/cluster/node.ts';
 import { posixQuote, posixQuoteAll } from '../../model/text/posix-quote.ts';

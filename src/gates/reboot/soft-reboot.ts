@@ -1,5 +1,5 @@
 /** Decides whether a soft reboot may replace a normal one. Only set-ups that are known to work are allowed. */
-import type { BlockDevice } from '../../model/cluster/boot.ts';
+import type { BlockDevice } from '../../model/kernels/boot.ts';
 import type { FastRebootFacts, HostFacts } from '../../model/cluster/node.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 

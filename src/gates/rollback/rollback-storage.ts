@@ -9,7 +9,7 @@
  * | ZFS                      | is atomic for each disk                 | the newest snapshot; for thick zvols, what they wrote   |
  * | qcow2 files, Btrfs, Ceph | keeps the disk                          | a storage that is not full                              |
  */
-import { findThinThresholdExcess, type ThinPoolLimits } from '../../model/cluster/thin-pool.ts';
+import { findThinThresholdExcess, type ThinPoolLimits } from '../../model/storage/thin-pool.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatBytes, formatShortList } from '../../model/text/format.ts';
 import { findPoolFault, minPoolFreeBytes, type PoolState } from '../storage/pool-fault.ts';

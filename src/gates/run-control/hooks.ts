@@ -9,7 +9,7 @@ import {
   type HookExecution,
   type HookResult,
   type HookSubject,
-} from '../../model/run/hook.ts';
+} from '../../model/hooks/hook.ts';
 import type { ResolvedPath } from '../../model/resolved-path.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 

@@ -7,7 +7,7 @@ import { valueOrDefault } from '../../model/query-result.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { PauseCode, PauseReason } from '../../model/run/pause.ts';
 import type { Reservation, ReservedWork } from '../../model/run/reservation.ts';
-import { describeHoldingRun, getHoldUpAdvice } from '../../model/run/schedule-status.ts';
+import { describeHoldingRun, getHoldUpAdvice } from '../../model/schedules/schedule-status.ts';
 import { isReportedAsStopping, type TemporaryChange } from '../../model/run/temporary-change.ts';
 import { guestToMachineIdentity, needsMachineForStorage, nodeToMachineIdentity } from '../disruption/dependencies.ts';
 

@@ -2,7 +2,7 @@
  * Decides whether a storage under a guest is full or unhealthy. That is a fault of the host: it breaks the guests on it, whatever their
  * updates are.
  */
-import type { ThinPoolUsage } from '../../model/cluster/thin-pool.ts';
+import type { ThinPoolUsage } from '../../model/storage/thin-pool.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { mib } from '../../model/text/format.ts';
 

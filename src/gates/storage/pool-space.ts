@@ -3,7 +3,7 @@
  * pool under it is full, and a full pool stops the writes of every guest on it.
  */
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';
-import { findThinPoolProblem, type ThinPoolUsage } from '../../model/cluster/thin-pool.ts';
+import { findThinPoolProblem, type ThinPoolUsage } from '../../model/storage/thin-pool.ts';
 import type { GuestVolume } from '../../model/guests/guest.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatBytes } from '../../model/text/format.ts';

@@ -6,7 +6,7 @@ import {
   type RedundantVolume,
   type VolumeBaseline,
   type VolumeMember,
-} from '../../model/cluster/storage-redundancy.ts';
+} from '../../model/storage/storage-redundancy.ts';
 
 /**
  * What a reboot of the node would mean for a volume.

@@ -22,8 +22,8 @@ import { noExtraChecks, readHealth } from '../../stages/os-patching/health/read-
 import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/health/recorded-baseline.ts';
 import { stableForMs } from '../../stages/os-patching/verdict/settling.ts';
 import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verdict/verdict.ts';
-import { listHaRecoveryProblems } from '../../stages/pve/steps/recovery-checks.ts';
-import { checkWebInterface } from '../../stages/pve/steps/upgrade-damage.ts';
+import { listHaRecoveryProblems } from '../../stages/pve/steps/verify/recovery-checks.ts';
+import { checkWebInterface } from '../../stages/pve/steps/verify/upgrade-damage.ts';
 import { readTurn } from '../../engine/turns/turn-state.ts';
 
 export interface DamageInspection {

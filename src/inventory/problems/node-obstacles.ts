@@ -6,7 +6,7 @@ import type { Inventory } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { describeObstacle } from '../../model/run/node-limit.ts';
-import { defaultScheduleName, formatNodeRetryOption } from '../../model/run/run-schedule.ts';
+import { defaultScheduleName, formatNodeRetryOption } from '../../model/schedules/run-schedule.ts';
 import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { findRemainingObstacle } from '../../stages/pve/checks/node-limits.ts';

@@ -5,8 +5,8 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
-import { formatHookRecordTitle } from '../../model/run/hook.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+import { formatHookRecordTitle } from '../../model/hooks/hook.ts';
 
 /** Excluding a machine ends a skip, but a failure is only no longer watched. */
 export function endObsoleteWork(

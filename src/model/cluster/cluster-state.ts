@@ -5,17 +5,17 @@
 import type { CephFacts } from './ceph.ts';
 import type { BackupListing } from '../guests/backup.ts';
 import type { GuestFacts } from '../guests/guest.ts';
-import type { ThinPoolFacts } from './thin-pool.ts';
-import type { PathMount } from './mounts.ts';
+import type { ThinPoolFacts } from '../storage/thin-pool.ts';
+import type { PathMount } from '../storage/mounts.ts';
 import type { NodeFacts } from './node.ts';
-import type { NetworkRoute } from './routes.ts';
+import type { NetworkRoute } from '../network/routes.ts';
 import type { TaskFacts } from './task.ts';
 import { valueOrDefault, type QueryResult } from '../query-result.ts';
 import type { AlertmanagerFacts } from '../run/silence.ts';
 import type { RejectionList } from '../packages/rejection.ts';
-import type { BootFindings } from './boot-history.ts';
-import type { UpdateTrials } from './update-trials.ts';
-import type { KernelDecisions, LeadNodeTrial } from './kernel-waits.ts';
+import type { BootFindings } from '../kernels/boot-history.ts';
+import type { UpdateTrials } from '../kernels/update-trials.ts';
+import type { KernelDecisions, LeadNodeTrial } from '../kernels/kernel-waits.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { NamedGuest } from '../records/named-guests.ts';
 

@@ -1,12 +1,12 @@
 /** The input and the result of the verdict on a patched node's health. Its baseline is `NodeHealthBaseline`. */
 import type { QueryResult } from '../query-result.ts';
 import type { FindingKey } from '../run/acceptance.ts';
-import type { BootFindings } from './boot-history.ts';
+import type { BootFindings } from '../kernels/boot-history.ts';
 import type { CephFacts } from './ceph.ts';
 import type { StorageFacts } from './cluster-state.ts';
 import type { HostFacts } from './node.ts';
-import type { RedundancySystem } from './storage-redundancy.ts';
-import type { KernelFailure } from './update-trials.ts';
+import type { RedundancySystem } from '../storage/storage-redundancy.ts';
+import type { KernelFailure } from '../kernels/update-trials.ts';
 
 /** What a node reports about itself. */
 export type NodeReadings = Pick<

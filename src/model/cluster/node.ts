@@ -4,9 +4,9 @@
  */
 import type { BackupServerTask, TaskFacts } from './task.ts';
 import type { BackupAttempt, GuestCreationOrRemoval } from '../guests/backup.ts';
-import type { BlockDevice, DkmsFacts } from './boot.ts';
+import type { BlockDevice, DkmsFacts } from '../kernels/boot.ts';
 import type { ProxpatchFacts } from './proxpatch.ts';
-import type { RedundantStorageFacts } from './storage-redundancy.ts';
+import type { RedundantStorageFacts } from '../storage/storage-redundancy.ts';
 import type { PackageSet } from '../packages/package-set.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { Age } from '../time/age.ts';

@@ -3,7 +3,7 @@
  * data until the storage is full, and then every guest on it gets I/O errors.
  */
 import type { ClusterState } from '../cluster/cluster-state.ts';
-import { findThinPoolProblem } from '../cluster/thin-pool.ts';
+import { findThinPoolProblem } from '../storage/thin-pool.ts';
 import { knownValue, unknownValue, type QueryResult } from '../query-result.ts';
 import { formatBytes, gib } from '../text/format.ts';
 import { packIntoBins } from './bin-packing.ts';

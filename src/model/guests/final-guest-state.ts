@@ -1,5 +1,5 @@
 /** Describes the guests that ended up in an unexpected place or state after a run, and those that still run an old QEMU. */
-import { formatHealthProblem, type HealthProblem } from '../run/health.ts';
+import { formatHealthProblem, type HealthProblem } from '../health/health.ts';
 import type { TemporaryChange } from '../run/temporary-change.ts';
 
 export interface PostRunGuestCheck {

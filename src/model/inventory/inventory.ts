@@ -2,7 +2,7 @@
  * The inventory records what is pending on every node, guest and machine. It is stored, so that `updates`, `status`, the web UI and the
  * metrics give the same answer without contacting the machines.
  */
-import type { OutdatedKernelPin } from '../cluster/kernel-pin.ts';
+import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
 

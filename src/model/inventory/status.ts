@@ -1,7 +1,7 @@
 /** Decides the status of each machine and of the whole inventory. No other code may conclude that something is up to date. */
 import { compareNamesNaturally } from '../text/compare-names.ts';
 import type { Inventory, InventoryRow, UpdateReading } from './inventory.ts';
-import type { OutdatedKernelPin } from '../cluster/kernel-pin.ts';
+import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import { measureAge } from '../time/age.ts';
 import type { MachineProblem } from '../records/open-problems.ts';
 

@@ -1,5 +1,5 @@
 /** Recognises the packages of kernel drivers. A loaded driver keeps its old version until the next boot. */
-import type { DkmsFacts } from '../cluster/boot.ts';
+import type { DkmsFacts } from '../kernels/boot.ts';
 
 /** NVIDIA's packages have many names, and some bring prebuilt modules. Its libraries work only with a module of the same version. */
 const nvidiaPackagePattern = /^(nvidia-(.*-)?dkms|nvidia-driver(-\d|$)|nvidia-kernel-common-\d|a?kmod-nvidia)/;

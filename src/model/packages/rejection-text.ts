@@ -1,10 +1,10 @@
 /** Words for rejections and withheld updates that several outputs share. */
 import { formatSkippedUpdates } from '../cves/security-selection.ts';
-import { formatScheduleOption } from '../run/run-schedule.ts';
+import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { formatShortList, pluralize } from '../text/format.ts';
 import { isSecurityUpdate, type PackageSet, type WithheldUpdate, type WithholdingCause } from './package-set.ts';
 import { rejectionsPath } from './rejection.ts';
-import { describeKernelSeriesChange } from '../cluster/kernel-waits.ts';
+import { describeKernelSeriesChange } from '../kernels/kernel-waits.ts';
 import { describeLibraryRenames } from './library-renames.ts';
 
 export const damagedRejectionsAdvice = `repair ${rejectionsPath}, or delete it and reject the versions again with proxroll reject`;

@@ -3,7 +3,7 @@
  * translates such a plan, so that its approval still covers the plan that is made for the same cluster now.
  */
 import { omitUndefined } from '../omit-undefined.ts';
-import type { PlannedHook } from '../run/hook.ts';
+import type { PlannedHook } from '../hooks/hook.ts';
 import { listDisruptedGuests } from './disrupted-guests.ts';
 import { getDrainScope, listGuestDisruptingUpgrades } from './drain-scope.ts';
 import type { NodePlan, Plan } from './plan.ts';

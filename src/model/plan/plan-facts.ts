@@ -22,8 +22,8 @@ import {
   listCanarySteps,
   listPlannedCephRestarts,
 } from './step.ts';
-import { describePlannedHook } from '../run/hook.ts';
-import { addHookCommandHashes, identifyHookCommand } from '../run/hook-secrets.ts';
+import { describePlannedHook } from '../hooks/hook.ts';
+import { addHookCommandHashes, identifyHookCommand } from '../hooks/hook-secrets.ts';
 import { withholdingTexts } from '../packages/rejection-text.ts';
 import { findOwnRestart } from './planned-interruptions.ts';
 import { describePossibleRestart, limitPossibleRestarts } from './possible-restarts.ts';
@@ -31,8 +31,8 @@ import { describePlannedBackup } from './protection.ts';
 import { describeTargets } from './targets.ts';
 import { getDrainScope } from './drain-scope.ts';
 import { translateLegacyNodePlans } from './legacy-node-plans.ts';
-import { describeRunSchedule } from '../run/run-schedule.ts';
-import { listPendingKernels } from '../cluster/kernel-waits.ts';
+import { describeRunSchedule } from '../schedules/run-schedule.ts';
+import { listPendingKernels } from '../kernels/kernel-waits.ts';
 
 interface PlanFact {
   /** The name of the machine that this entry describes, or `order` if the entry describes the order in which machines are patched. */

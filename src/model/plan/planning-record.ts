@@ -1,5 +1,5 @@
 /** What the stages after the nodes have read and decided while they planned. A rehearsal builds its copy of their machines from it. */
-import type { ThinPoolLimits } from '../cluster/thin-pool.ts';
+import type { ThinPoolLimits } from '../storage/thin-pool.ts';
 import type { BackupVolume } from '../guests/backup.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { PackageSet } from '../packages/package-set.ts';

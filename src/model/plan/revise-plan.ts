@@ -2,7 +2,7 @@
  * Merges what a run has planned again into its plan. Guests are only ever added, because the run may already have acted on them, and its
  * reports and web permissions must keep naming them. A hook only goes when it has left the configuration.
  */
-import type { PlannedHook } from '../run/hook.ts';
+import type { PlannedHook } from '../hooks/hook.ts';
 import { compareNamesNaturally } from '../text/compare-names.ts';
 import { isDisruptionCovered, listDisruptedGuests, sortByVmid } from './disrupted-guests.ts';
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from './plan.ts';

@@ -2,7 +2,7 @@
  * Defines the steps of a run. Steps are plain data: a plan lists them, the journal records them, and step handlers execute them. A step has
  * the same id, such as `pve/pve2/reboot`, in the plan, journal, log and report.
  */
-import type { VolumeBaseline } from '../cluster/storage-redundancy.ts';
+import type { VolumeBaseline } from '../storage/storage-redundancy.ts';
 import type { ExporterName } from '../packages/exporter.ts';
 import type { GuestKind, GuestIdentity } from '../guests/guest.ts';
 import type { SelectableGuest } from '../guests/selector.ts';

@@ -1,7 +1,7 @@
 /** Targets limit a plan or a run to some nodes, guests and other machines, as in `proxroll run pve2 tag:web`. */
 import { formatTruncatedList } from '../text/truncated-list.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
-import type { RunSchedule } from '../run/run-schedule.ts';
+import type { RunSchedule } from '../schedules/run-schedule.ts';
 
 /** What the targets meant when they were resolved. A run keeps this list, even if tags, names or the configuration change meanwhile. */
 export interface RunTargets {

@@ -6,7 +6,7 @@ import { harmfulUpdateSchema } from './harmful-update.ts';
 import { faultSchema, unfinishedWorkSchema, unverifiedTurnSchema, type UnfinishedWork, type UnverifiedTurn } from './turn-facts.ts';
 import { failedDrainSchema } from './failed-drain.ts';
 import { ignoredShutdownSchema } from './ignored-shutdown.ts';
-import { isHookRecordTitle } from '../run/hook.ts';
+import { isHookRecordTitle } from '../hooks/hook.ts';
 
 /**
  * - `work-left`: the machine works, but a restart or other work remains.

@@ -1,5 +1,5 @@
 /** What an unfinished run keeps other runs away from. `src/gates/run-control/reservations.ts` decides it. */
-import type { HoldingRun } from './schedule-status.ts';
+import type { HoldingRun } from '../schedules/schedule-status.ts';
 
 export interface ReservedWork {
   /** True if no other run may start. */

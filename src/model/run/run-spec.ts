@@ -5,7 +5,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { RunTargets } from '../plan/targets.ts';
 import { findInterventionNode, readStoredPurpose, type RunPurpose, type StoredPurpose } from './purpose.ts';
 import type { Rollback } from './rollback.ts';
-import type { RunSchedule } from './run-schedule.ts';
+import type { RunSchedule } from '../schedules/run-schedule.ts';
 
 export interface RunSpec {
   readonly purpose: RunPurpose;

@@ -2,13 +2,13 @@
  * A temporary change is a change that the run reverts later, such as enabling HA maintenance mode. `proxroll changes` lists them.
  * Each change is journaled before it is made, so that any later process can revert it, even after a power cut.
  */
-import { getThinSnapshotVolume } from '../cluster/thin-pool.ts';
+import { getThinSnapshotVolume } from '../storage/thin-pool.ts';
 import { listChainImageCreations, type ChainImage } from '../guests/volume-chain.ts';
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
-import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from './hook.ts';
+import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from '../hooks/hook.ts';
 import type { DesiredSilence } from './silence.ts';
 
 interface NodeChangeBase<K extends string> {

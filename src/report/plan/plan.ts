@@ -35,9 +35,9 @@ import { formatGroupedByHeading } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { buildStepDurationStats, type StepDurationStats } from '../estimates/step-durations.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
-import { describePlannedHook } from '../../model/run/hook.ts';
+import { describePlannedHook } from '../../model/hooks/hook.ts';
 import { describeTargets } from '../../model/plan/targets.ts';
-import { describeRunSchedule } from '../../model/run/run-schedule.ts';
+import { describeRunSchedule } from '../../model/schedules/run-schedule.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
 

@@ -29,7 +29,7 @@ import {
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
 import { computeRunTimeBreakdown, findRunDelays, type RunDelay, type RunActivityDuration } from './time-breakdown.ts';
 import type { MachineCveResult } from '../../model/cves/run-results.ts';
-import type { HookExecution } from '../../model/run/hook.ts';
+import type { HookExecution } from '../../model/hooks/hook.ts';
 import { getDrainStatus, type DrainStatus } from '../status/drain-status.ts';
 import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
 import { getRunOutcome, hasRunFailures, markIfInterrupted } from '../../engine/outcome/outcome.ts';

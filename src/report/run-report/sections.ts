@@ -14,7 +14,7 @@ import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
 import { formatCveIds, type MachineCveResult } from '../../model/cves/run-results.ts';
 import { judgeHookResult } from '../../gates/run-control/hooks.ts';
-import { describeHookResult, formatHookTitle } from '../../model/run/hook.ts';
+import { describeHookResult, formatHookTitle } from '../../model/hooks/hook.ts';
 import { omitRepeatedWarnings } from '../../engine/journal/run-state.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';

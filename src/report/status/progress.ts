@@ -1,5 +1,5 @@
 /** Computes and formats the overall progress of a run and its current activity. */
-import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepProgress } from '../../model/run/progress.ts';

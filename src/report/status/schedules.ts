@@ -1,5 +1,5 @@
 /** Describes the state of each schedule. `proxroll status` prints these phrases, and the web UI shows them. */
-import { formatScheduleOption } from '../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import {
   describeHoldingRun,
   getHoldUpAdvice,
@@ -7,7 +7,7 @@ import {
   isScheduleSuccess,
   type ScheduleStatus,
   type UnpatchedMachine,
-} from '../../model/run/schedule-status.ts';
+} from '../../model/schedules/schedule-status.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';

@@ -1,6 +1,6 @@
 /** Formats the status of a run for `proxroll status`, for the end of `proxroll run`, and for systemd. */
 import { hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
-import { formatHealthProblem } from '../../model/run/health.ts';
+import { formatHealthProblem } from '../../model/health/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { listSkippedUpdatesOfPlannedMachines, isSkippedAsUpToDate } from '../../model/plan/plan.ts';

@@ -13,7 +13,7 @@ import {
 import { findLastHaTarget, findNodeOfFailedStart, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
-import type { HookRun } from '../../model/run/hook.ts';
+import type { HookRun } from '../../model/hooks/hook.ts';
 
 type GuestMoveState = Pick<RunState, 'guests' | 'haActions'>;
 

@@ -1,5 +1,5 @@
 /** Formats one machine's packages. */
-import { formatScheduleNames } from '../../model/run/schedule-status.ts';
+import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { AssessedRow } from '../../model/inventory/status.ts';
@@ -10,7 +10,7 @@ import { formatTitledBlock, wrapAdvice, wrapWithIndent } from '../terminal/text-
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatDrainNote, formatUpdateCounts, hasGuidedUpgrade, listStatusLabels } from './overview.ts';
 import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
-import { describeKernelPin, formatUnpinAdvice } from '../../model/cluster/kernel-pin.ts';
+import { describeKernelPin, formatUnpinAdvice } from '../../model/kernels/kernel-pin.ts';
 import { formatWithholding } from '../../model/packages/rejection-text.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';

@@ -18,7 +18,7 @@ import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatUndrainCommand } from '../status/drain-status.ts';
-import { describeKernelPin, formatKernelPinAge } from '../../model/cluster/kernel-pin.ts';
+import { describeKernelPin, formatKernelPinAge } from '../../model/kernels/kernel-pin.ts';
 import type { PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates } from '../../model/packages/rejection-text.ts';

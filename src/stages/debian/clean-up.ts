@@ -11,10 +11,10 @@ import {
   packagesOwningFilesQuery,
 } from '../../clients/apt/dpkg.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
-import { buildKernelFacts, readBootKernelConfiguration, listAdminSelectedKernels } from '../../clients/linux/kernel.ts';
+import { buildKernelFacts, readBootKernelConfiguration, listAdminSelectedKernels } from '../../clients/linux/kernel/kernel.ts';
 import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
 import { runQuery, runQueries } from '../../clients/core/query.ts';
-import { packageCleanupUnitName } from '../../clients/linux/unit-names.ts';
+import { packageCleanupUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { unattendedUpgradesProgram } from '../../clients/apt/unattended-upgrades.ts';
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';

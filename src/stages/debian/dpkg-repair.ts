@@ -4,7 +4,7 @@
  */
 import { dpkgConfigureArgv } from '../../clients/apt/apt-get.ts';
 import { listPackagesNeedingReinstall, listHalfInstalledPackages } from '../../clients/apt/dpkg.ts';
-import { upgradeRepairUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeRepairUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import type { Config } from '../../config/schema.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';

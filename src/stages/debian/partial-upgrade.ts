@@ -1,7 +1,7 @@
 /** Reads which packages an upgrade has installed before it failed or was given up. */
 import { dpkgAuditQuery, installedPackagesQuery, wasDpkgBusyDuringAudit } from '../../clients/apt/dpkg.ts';
 import { runQuery } from '../../clients/core/query.ts';
-import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
 import { isPackageChangePending, stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { PartialStepResult } from '../../model/run/event.ts';

@@ -1,6 +1,6 @@
 /** Refreshes the package lists and downloads packages. Both are safe to repeat, and install nothing. */
 import { distUpgradeArgv, downgradeArgv, aptUpdateArgv } from '../../clients/apt/apt-get.ts';
-import { downloadUnitName, packageListRefreshUnitName } from '../../clients/linux/unit-names.ts';
+import { downloadUnitName, packageListRefreshUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { PauseError, type PauseCode } from '../../model/run/pause.ts';
 import type { DownloadPackagesStep, Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';

@@ -16,7 +16,7 @@ import {
   unitStateQuery,
   newUnitLogLinesQuery,
   type SystemdUnitState,
-} from '../../clients/linux/systemd.ts';
+} from '../../clients/linux/systemd/systemd.ts';
 import type { AptProgress } from '../../model/run/progress.ts';
 import type { Argv } from '../../ports/shell.ts';
 import {

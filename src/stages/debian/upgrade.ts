@@ -13,7 +13,7 @@ import { bootIdQuery, holdFilesQuery } from '../../clients/linux/host.ts';
 import { clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
 import { optionalQuery, runQueries } from '../../clients/core/query.ts';
-import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { mayInstallOtherPackages } from '../../gates/admission/plan-revision.ts';
 import { findReleaseUpgrades } from '../../gates/admission/release-upgrade.ts';
 import { formatDuration } from '../../model/text/format.ts';

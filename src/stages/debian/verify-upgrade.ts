@@ -24,7 +24,7 @@ import { mayRepairDpkg } from './dpkg-repair.ts';
 import { buildPackageLockWaitResult } from './systemd-job.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
-import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { removeSystemdJob } from './systemd-job.ts';
 import { readWantedPackages } from './pending-packages.ts';
 import { reportRejectedInstalls } from './rejected-installs.ts';

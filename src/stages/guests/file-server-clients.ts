@@ -9,7 +9,7 @@ import type { MachineStep } from '../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '../os-patching/machine/define-step.ts';
-import { listAwaitedWriters, readSambaWriters } from '../pve/discovery/samba-writers.ts';
+import { listAwaitedWriters, readSambaWriters } from '../pve/discovery/storage/samba-writers.ts';
 import { catchTransientError } from '../../engine/errors/transient-errors.ts';
 
 const maxWaitMs = 10 * 60_000;

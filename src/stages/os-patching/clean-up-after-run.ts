@@ -1,6 +1,6 @@
 /** The work on guests that follows the final health check. The stages share this function, so that it runs once. */
 import type { RunContext } from '../../engine/context/run-context.ts';
-import type { HealthProblem } from '../../model/run/health.ts';
+import type { HealthProblem } from '../../model/health/health.ts';
 import { pruneCopiesAfterRun } from './retention/prune-copies.ts';
 import { completeEarlierRollbacks } from './rollback/earlier-rollbacks.ts';
 

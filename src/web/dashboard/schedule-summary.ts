@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { isScheduleFailing } from '../../model/run/failing-schedule.ts';
-import type { ScheduleStatus } from '../../model/run/schedule-status.ts';
+import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
+import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import { ignoreFileError, type StateStore } from '../../ports/store.ts';
 
 const path = 'inventory/schedules.json';

@@ -11,7 +11,7 @@ import { verifyApiToken, type LoginPorts } from '../auth/login.ts';
 import { getClusterVisibility } from '../auth/permissions.ts';
 import { buildJsonResponse, type WebUiRequest, type WebUiTextResponse } from '../http-messages.ts';
 import type { WebUiViewData } from '../page-data.ts';
-import { isRunActive } from '../views/run.ts';
+import { isRunActive } from '../views/runs/run.ts';
 import { readScheduleSummary } from './schedule-summary.ts';
 import { buildDashboardStatus, type DashboardFacts } from './status.ts';
 

@@ -4,14 +4,14 @@ import { findUnfinishedDisplayedRun, type WebUiViewData } from '../page-data.ts'
 import { checkForUpdatesButton, renderButtons, type WebUiUser } from './buttons.ts';
 import { renderHeading } from './components.ts';
 import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
-import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory-summary.ts';
-import { renderRecentRunResult } from './last-run.ts';
+import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
+import { renderRecentRunResult } from './runs/last-run.ts';
 import { renderNextRunCard } from './next-run.ts';
-import { isRunActive, renderRunSections } from './run.ts';
+import { isRunActive, renderRunSections } from './runs/run.ts';
 import { renderScheduleList } from './schedules.ts';
-import { renderSecurityChart } from './security-chart.ts';
+import { renderSecurityChart } from './inventory/security-chart.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from './start-notices.ts';
-import { renderOpenProblems } from './open-problems.ts';
+import { renderOpenProblems } from './inventory/open-problems.ts';
 
 export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inventory: DisplayedInventory): HomePageSections {
   const { damaged } = data.stored;

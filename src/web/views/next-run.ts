@@ -6,7 +6,7 @@ import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import { renderButtons, type Button, type WebUiUser } from './buttons.ts';
 import { formatAge, renderBadge } from './components.ts';
-import { renderLastRunLine } from './last-run.ts';
+import { renderLastRunLine } from './runs/last-run.ts';
 import {
   createApprovalButton,
   createHoldButton,
@@ -14,8 +14,8 @@ import {
   describeLatestPlan,
   formatScheduledStart,
   isPlanOutdated,
-} from './plan-buttons.ts';
-import { groupBlockingFindings, groupWarnings } from './plan.ts';
+} from './plan/plan-buttons.ts';
+import { groupBlockingFindings, groupWarnings } from './plan/plan.ts';
 import { isCheckRunning, isRunStarting } from './start-notices.ts';
 import { findNextSchedule } from '../schedule-facts.ts';
 

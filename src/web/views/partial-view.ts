@@ -25,14 +25,14 @@ import { buildClusterMap, type MappedGuest } from '../cluster-map.ts';
 import { findUnfinishedDisplayedRun, type DisplayedPlan, type WebUiViewData } from '../page-data.ts';
 import { renderButtons, createCancelButton, type WebUiUser } from './buttons.ts';
 import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
-import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory-summary.ts';
-import { createApproveButton, createStartButton } from './plan-buttons.ts';
-import { isRunActive } from './run.ts';
+import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
+import { createApproveButton, createStartButton } from './plan/plan-buttons.ts';
+import { isRunActive } from './runs/run.ts';
 import { renderStartNotices } from './start-notices.ts';
 import { findDrainedNode, isPausedForMaintenance, type DrainedNode } from '../../engine/journal/drained-node.ts';
 import { formatUndrainCommand } from '../../report/status/drain-status.ts';
 import { getRunOutcome, markIfInterrupted, wasReturnedToService } from '../../engine/outcome/outcome.ts';
-import { renderRestrictedOpenProblems } from './open-problems.ts';
+import { renderRestrictedOpenProblems } from './inventory/open-problems.ts';
 
 const notice = markup`<p class="note neutral">You see only the nodes and guests that you may audit. Package names, logs, warnings and reasons
   require Sys.Audit on every node and VM.Audit on every guest.</p>`;

@@ -1,7 +1,7 @@
 /** Renders the state of each schedule, if the configuration has named ones. */
 import { getPlanPagePath } from '../../model/network/address.ts';
-import { defaultScheduleName } from '../../model/run/run-schedule.ts';
-import { formatScheduleNames } from '../../model/run/schedule-status.ts';
+import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
+import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';

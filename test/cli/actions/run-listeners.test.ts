@@ -10,7 +10,7 @@ import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { node, clusterState } from '../../builders/cluster.ts';
 import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
 import type { RunListener } from '../../../src/notifications/run-listener.ts';
-import { createAlarmLog } from '../../../src/cli/actions/alarm-log.ts';
+import { createAlarmLog } from '../../../src/cli/actions/notifications/alarm-log.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { receiverAcceptsMessage } from '../../../src/model/notifications/receiver.ts';
 import type { PauseCode } from '../../../src/model/run/pause.ts';

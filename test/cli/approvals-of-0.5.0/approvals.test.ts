@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import type { SimulatedProgram } from '../simulated-program.ts';
 import { createInstallation, laterConfig, pauseApprovedRun } from './installation.ts';
 

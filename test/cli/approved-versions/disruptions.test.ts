@@ -1,7 +1,7 @@
 /** An approval lasts as long as the run would interrupt nothing further. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import type { SimulatedProgram } from '../simulated-program.ts';
 import { approvePlan, publish, readReport, readVersions, runTimer, sendNotice } from './program.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildKernelPackageSpec } from '../../../sim/packages/apt-state.ts';
 import { parseWorldFile } from '../../../sim/scenario/yaml/parse-world.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 import { publish, readReport, readVersions, runTimer, sendNotice } from './program.ts';
 

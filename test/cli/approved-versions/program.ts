@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { publishPackages, refreshPackageLists } from '../../../sim/packages/apt.ts';
 import { parseWorldFile } from '../../../sim/scenario/yaml/parse-world.ts';
 import type { PackageSpec } from '../../../sim/world/spec.ts';
-import { Exit, type ExitCode } from '../../../src/cli/exit-codes.ts';
+import { Exit, type ExitCode } from '../../../src/cli/errors/exit-codes.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 

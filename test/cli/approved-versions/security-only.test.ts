@@ -1,7 +1,7 @@
 /** An approval works together with the settings that select updates. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { approvePlan, publish, readVersions, runTimer } from './program.ts';
 
 const [security, ordinary] = ['Debian-Security:13/stable-security', 'Debian:13.1/stable'];

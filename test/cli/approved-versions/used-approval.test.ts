@@ -1,7 +1,7 @@
 /** Tests who uses up an approval, and which edits of a hook it does not cover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { approvePlan, runTimer } from './program.ts';
 
 const world = `

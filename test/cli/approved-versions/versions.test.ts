@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildKernelPackageSpec } from '../../../sim/packages/apt-state.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { approvePlan, publish, readReport, readVersions, runTimer, sendNotice } from './program.ts';
 
 const security = 'Debian-Security:13/stable-security';

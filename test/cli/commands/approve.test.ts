@@ -1,7 +1,7 @@
 /** Tests that with `timer: approved-plans` the timer runs only an approved plan. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { publishPackages } from '../../../sim/packages/apt.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { readTrustedCertFingerprint, createMachineKeyStore } from '../../../src/adapters/ssh/machine-keys.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { startFakeUnifiServer, type UnifiServer } from '../../servers/unifi-server.ts';
 import { SimulatedProgram } from '../simulated-program.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { getProblemExplanationsByCode } from '../../../src/cli/commands/explain.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { pauseCodes } from '../../../src/model/run/pause.ts';
 import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
 import { releaseCheckExplanations } from '../../../src/stages/pve/release-upgrade/explanations.ts';

@@ -1,7 +1,7 @@
 /** Tests that the cluster's hold file keeps the timer from starting a run, whoever wrote it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { readClusterHold } from '../../../src/engine/holds/cluster-hold.ts';
 import type { Shell } from '../../../src/ports/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';

@@ -1,7 +1,7 @@
 /** Tests that the plan is sent once, a day before the timer starts the run, and only if there is something to report. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';

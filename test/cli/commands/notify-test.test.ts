@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseConfigText } from '../../../src/config/load.ts';
 import type { ResolvedSecrets } from '../../../src/config/secrets.ts';
-import { createNotificationReceiverSet } from '../../../src/cli/actions/loaded-receivers.ts';
+import { createNotificationReceiverSet } from '../../../src/cli/actions/notifications/loaded-receivers.ts';
 import type { NotificationReceiver } from '../../../src/model/notifications/receiver.ts';
 import type { HttpResponse } from '../../../src/ports/http.ts';
 import { HttpRequestError } from '../../../src/ports/http.ts';

@@ -1,7 +1,7 @@
 /** Tests that plans are built from fresh package lists, and that a run does exactly what was approved. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { publishPackages } from '../../../sim/packages/apt.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { createPausingService } from '../pausing-service.ts';

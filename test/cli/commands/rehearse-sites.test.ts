@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { openCluster } from '../../agreement/clusters.ts';
 import { addApplications } from '../../docs/container-applications.ts';
 import { readTasks } from '../../docs/task-blocks.ts';

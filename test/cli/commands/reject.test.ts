@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { storeSimRejections } from '../../../sim/cluster/rejections.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import type { PackageSpec } from '../../../sim/world/spec.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from '../simulated-program.ts';
 
 const qemu: PackageSpec = { name: 'pve-qemu-kvm', to: '10.1.2-3', older: ['10.1.2-1'], changelog: ['CVE-2026-1111'] };

@@ -1,7 +1,7 @@
 /** Tests `--stage`, and what is reported about guests between runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { gib, mib } from '../../../src/model/text/format.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';
 import { SimulatedProgram } from '../simulated-program.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { publishPackages } from '../../../sim/packages/apt.ts';
 import type { ShellHooks } from '../../../sim/runtime/shell.ts';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
-import { Exit } from '../../../src/cli/exit-codes.ts';
+import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { readNewestFullPlan } from '../../../src/engine/approval/saved-plans.ts';
 import { FakeTerminal } from '../../report/fake-terminal.ts';
 import { SimulatedProgram } from '../simulated-program.ts';

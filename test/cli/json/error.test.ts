@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createNotRootError } from '../../../src/cli/errors.ts';
+import { createNotRootError } from '../../../src/cli/errors/errors.ts';
 import type { JsonError } from '../../../src/cli/json/error.ts';
 import { parseConfigText } from '../../../src/config/load.ts';
 import { ShellError } from '../../../src/ports/shell.ts';

@@ -7,9 +7,9 @@ import { SimDisk } from '../../../sim/runtime/store.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import { collectNodeFacts } from '../../../src/stages/pve/discovery/observe-host.ts';
+import { collectNodeFacts } from '../../../src/stages/pve/discovery/nodes/observe-host.ts';
 import { createTestWorld } from '../../sim/test-world.ts';
-import { KernelWaits } from '../../../src/stages/pve/discovery/kernel-waits.ts';
+import { KernelWaits } from '../../../src/stages/pve/discovery/kernels/kernel-waits.ts';
 
 /** Returns the pending updates on pve2 before and after `change`, and how often apt was queried. */
 async function twice(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommandFailedError, UnparsableOutputError } from '../../../src/clients/core/command.ts';
-import { wrapToRunOutsideSandbox } from '../../../src/clients/linux/sandbox.ts';
+import { wrapToRunOutsideSandbox } from '../../../src/clients/linux/systemd/sandbox.ts';
 import { abbreviateCommandLine, ShellError } from '../../../src/ports/shell.ts';
 
 const argv = ['qm', 'start', '101'] as const;

@@ -4,7 +4,7 @@ import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import { admitConfiguredHooks, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../src/engine/approval/admit-revision.ts';
 import type { NodePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep, RestartCephStep, Step } from '../../../src/model/plan/step.ts';
-import { wholeRunSubject } from '../../../src/model/run/hook.ts';
+import { wholeRunSubject } from '../../../src/model/hooks/hook.ts';
 import { secretPlaceholder } from '../../../src/model/text/redact.ts';
 import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
 import { buildNodeStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';

@@ -4,7 +4,7 @@ import { saveApproval } from '../../../src/engine/approval/approval.ts';
 import { continueKernelPolicy, withKernelPolicy } from '../../../src/engine/approval/kernel-policy.ts';
 import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
-import type { KernelDecisions, KernelWaitPolicy } from '../../../src/model/cluster/kernel-waits.ts';
+import type { KernelDecisions, KernelWaitPolicy } from '../../../src/model/kernels/kernel-waits.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { clusterState, packageSet } from '../../builders/cluster.ts';
 import { buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';

@@ -15,7 +15,7 @@ import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { MachineStep, Step } from '../../../src/model/plan/step.ts';
 import { mapQueryResult, unknownValue, valueOrDefault } from '../../../src/model/query-result.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
-import { wholeRunSubject } from '../../../src/model/run/hook.ts';
+import { wholeRunSubject } from '../../../src/model/hooks/hook.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { EngineHarness } from '../harness.ts';
 import type { MachineStepName } from '../../../src/model/plan/machine-steps.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../../src/engine/health/baselines.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
-import type { GuestHealthBaseline, MachineBaseline } from '../../../src/model/run/health.ts';
+import type { GuestHealthBaseline, MachineBaseline } from '../../../src/model/health/health.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness, type HarnessOptions } from '../harness.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listAllConfiguredChecks, replaceEditedChecks } from '../../../src/engine/health/configured-checks.ts';
-import type { MachineBaseline } from '../../../src/model/run/health.ts';
+import type { MachineBaseline } from '../../../src/model/health/health.ts';
 import { EngineHarness } from '../harness.ts';
 
 /** The names of the checks `http://:80/health?key=old`, and `?key=a` and `?key=b` at the same address. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import { listDeviceRegressions, readDeviceBaselines } from '../../../src/engine/health/container-devices.ts';
 import { isTransientError, unwrapQueryResultOrThrow } from '../../../src/engine/errors/transient-errors.ts';
-import type { DeviceBaseline, MachineBaseline } from '../../../src/model/run/health.ts';
+import type { DeviceBaseline, MachineBaseline } from '../../../src/model/health/health.ts';
 import { EngineHarness } from '../harness.ts';
 
 const path = '/dev/nvidia-uvm';

@@ -6,7 +6,7 @@ import type { MachinePatchStage, NodePatchStage } from '../../../src/engine/cont
 import { checkFinalHealth, checkHealthAfterCancellation } from '../../../src/engine/health/final-health-check.ts';
 import type { PostRunGuestCheck } from '../../../src/model/guests/final-guest-state.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
-import type { GuestHealthBaseline, HealthProblem } from '../../../src/model/run/health.ts';
+import type { GuestHealthBaseline, HealthProblem } from '../../../src/model/health/health.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
 

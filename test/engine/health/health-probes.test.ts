@@ -13,7 +13,7 @@ import {
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/errors/transient-errors.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import type { GuestHealthBaseline, HealthBaseline, MachineBaseline } from '../../../src/model/run/health.ts';
+import type { GuestHealthBaseline, HealthBaseline, MachineBaseline } from '../../../src/model/health/health.ts';
 import { clusterState, guest as buildGuest } from '../../builders/cluster.ts';
 import { EngineHarness } from '../harness.ts';
 import { summarizeWorkloads, webServerWorkloads } from '../../builders/workloads.ts';

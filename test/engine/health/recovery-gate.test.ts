@@ -16,7 +16,7 @@ import type { NodePatchStage, RecoveryProbeTarget } from '../../../src/engine/co
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/errors/transient-errors.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
-import type { GuestHealthBaseline } from '../../../src/model/run/health.ts';
+import type { GuestHealthBaseline } from '../../../src/model/health/health.ts';
 import { PauseError } from '../../../src/model/run/pause.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';
 import { listPassingServiceChecks } from '../../../src/stages/os-patching/health/service-probes.ts';

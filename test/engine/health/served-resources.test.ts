@@ -5,7 +5,7 @@ import type { GuestSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import { findServedResourceRegressions, readServedResources, readUsedShares } from '../../../src/engine/health/served-resources.ts';
 import { UnreadableStateError, unwrapQueryResultOrThrow } from '../../../src/engine/errors/transient-errors.ts';
 import type { MachineIdentity } from '../../../src/gates/disruption/dependencies.ts';
-import type { NodeResourceUse, ServedResources } from '../../../src/model/run/health.ts';
+import type { NodeResourceUse, ServedResources } from '../../../src/model/health/health.ts';
 import { EngineHarness } from '../harness.ts';
 
 const address = '10.98.0.130';

@@ -16,7 +16,7 @@ import { config } from '../../builders/cluster.ts';
 import { buildMachineStep } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
-import type { ScheduleStatus } from '../../../src/model/run/schedule-status.ts';
+import type { ScheduleStatus } from '../../../src/model/schedules/schedule-status.ts';
 
 const minuteMs = 60_000;
 const sundayAt = (hour: number, minute = 0, second = 0): number => Date.UTC(2026, 2, 1, hour, minute, second);

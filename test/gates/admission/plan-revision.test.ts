@@ -9,7 +9,7 @@ import {
 } from '../../../src/gates/admission/plan-revision.ts';
 import type { DisruptedGuest, MachinePlan, NodePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { PlannedBackup } from '../../../src/model/plan/step.ts';
-import { wholeRunSubject, type PlannedHook } from '../../../src/model/run/hook.ts';
+import { wholeRunSubject, type PlannedHook } from '../../../src/model/hooks/hook.ts';
 import {
   buildMachineStep,
   buildNodeStep,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideTrialState, filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from '../../../src/gates/canaries/canary-results.ts';
-import type { CanaryFailure, CanaryRecord } from '../../../src/model/cluster/canary-record.ts';
+import type { CanaryFailure, CanaryRecord } from '../../../src/model/kernels/canary-record.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { guestKinds } from '../../../src/model/packages/guest-runtime.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';

@@ -6,8 +6,8 @@ import {
   listFailedReturns,
   listFailuresAgainst,
 } from '../../../src/gates/canaries/guest-failures.ts';
-import type { FailedGuest, FailedReturn } from '../../../src/model/cluster/canary-record.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { FailedGuest, FailedReturn } from '../../../src/model/kernels/canary-record.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest, node } from '../../builders/cluster.ts';

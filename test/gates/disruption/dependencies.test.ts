@@ -20,8 +20,8 @@ import {
 import type { GuestFacts, GuestVolume } from '../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { ClusterMembership, QdeviceFacts } from '../../../src/model/cluster/cluster-state.ts';
-import type { NetworkShare, PathMount } from '../../../src/model/cluster/mounts.ts';
-import type { FirstHop, NetworkRoute } from '../../../src/model/cluster/routes.ts';
+import type { NetworkShare, PathMount } from '../../../src/model/storage/mounts.ts';
+import type { FirstHop, NetworkRoute } from '../../../src/model/network/routes.ts';
 import { guest, node, quorum, volume } from '../../builders/cluster.ts';
 
 const withVolumes = (vmid: number, ...volumes: readonly GuestVolume[]): GuestFacts => guest(vmid, { configFacts: { volumes } });

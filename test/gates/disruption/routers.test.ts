@@ -21,8 +21,8 @@ import {
   mayVotesDependOnUnseenGuest,
 } from '../../../src/gates/disruption/routers.ts';
 import type { ClusterMembership } from '../../../src/model/cluster/cluster-state.ts';
-import type { PathMount } from '../../../src/model/cluster/mounts.ts';
-import type { FirstHop, NetworkRoute } from '../../../src/model/cluster/routes.ts';
+import type { PathMount } from '../../../src/model/storage/mounts.ts';
+import type { FirstHop, NetworkRoute } from '../../../src/model/network/routes.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';

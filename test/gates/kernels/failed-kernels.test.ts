@@ -9,7 +9,7 @@ import {
 } from '../../../src/gates/kernels/failed-kernels.ts';
 import type { NodeProblem } from '../../../src/model/cluster/node-health.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { node } from '../../builders/cluster.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { addKernelEvidence } from '../../../src/gates/kernels/kernel-evidence.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../builders/cluster.ts';
 

@@ -8,7 +8,7 @@ import {
   toKernelFailure,
 } from '../../../src/gates/kernels/kernel-record.ts';
 import type { NodeProblem } from '../../../src/model/cluster/node-health.ts';
-import type { KernelFailure, KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelFailure, KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 
 const record: KernelRecord = { node: 'pve3', kernel: '6.17.4-2-pve', run: 'first', stage: 'verified', bootId: 'a', companions: [] };
 const kill = 'Memory cgroup out of memory: Killed process # (java) total-vm:4212340kB';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideKernelSeries, findNewKernelSeries, listSeriesPins } from '../../../src/gates/kernels/kernel-series.ts';
-import type { KernelWaitPolicy } from '../../../src/model/cluster/kernel-waits.ts';
+import type { KernelWaitPolicy } from '../../../src/model/kernels/kernel-waits.ts';
 import type { PackageChange } from '../../../src/model/packages/package-set.ts';
 
 const dayMs = 86_400_000;

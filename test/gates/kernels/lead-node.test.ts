@@ -4,12 +4,12 @@ import { retireKernelRecord } from '../../../src/gates/kernels/kernel-record.ts'
 import { adoptKernel, listSoakedRecords, soakKernel } from '../../../src/gates/kernels/kernel-soak.ts';
 import { hasKernelOrLater, judgeLeadNode, listLeadNodePins, listPartlyWithheldSeries } from '../../../src/gates/kernels/lead-node.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
-import type { JournaledBoot } from '../../../src/model/cluster/boot-history.ts';
-import type { KernelWaitPolicy, LeadNodeDecision } from '../../../src/model/cluster/kernel-waits.ts';
+import type { JournaledBoot } from '../../../src/model/kernels/boot-history.ts';
+import type { KernelWaitPolicy, LeadNodeDecision } from '../../../src/model/kernels/kernel-waits.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/node-selectors.ts';
+import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/nodes/node-selectors.ts';
 import { clusterState, config, node } from '../../builders/cluster.ts';
 
 const dayMs = 86_400_000;

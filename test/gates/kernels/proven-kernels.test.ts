@@ -4,7 +4,7 @@ import { addKernelEvidence } from '../../../src/gates/kernels/kernel-evidence.ts
 import { listWatchedNodes } from '../../../src/gates/node-health/watched-nodes.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../builders/cluster.ts';
 import { isBootClean, omitEverydayFaults } from '../../../src/gates/kernels/proven-kernels.ts';

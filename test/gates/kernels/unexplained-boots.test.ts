@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findUnexplainedBoots, wasShutDownAt } from '../../../src/gates/kernels/unexplained-boots.ts';
-import type { BootHistory, JournaledBoot } from '../../../src/model/cluster/boot-history.ts';
+import type { BootHistory, JournaledBoot } from '../../../src/model/kernels/boot-history.ts';
 
 const [old, current] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const minuteMs = 60_000;

@@ -12,7 +12,7 @@ import {
   type SystemObservation,
 } from '../../../src/gates/machine-health/health-baseline.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import type { MachineBaseline, StorageState, SystemBaseline } from '../../../src/model/run/health.ts';
+import type { MachineBaseline, StorageState, SystemBaseline } from '../../../src/model/health/health.ts';
 import { config, guest as buildGuest } from '../../builders/cluster.ts';
 import { buildReading, buildWorkload } from '../../builders/workloads.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { mayBeDamaged } from '../../../src/gates/node-health/node-damage.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord, UpdateTrials } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord, UpdateTrials } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, node, storage } from '../../builders/cluster.ts';
 

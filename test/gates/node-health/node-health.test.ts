@@ -5,7 +5,7 @@ import type { NodeHealthQuestion } from '../../../src/gates/node-health/question
 import type { CephDaemon, PresentCephFacts } from '../../../src/model/cluster/ceph.ts';
 import type { NodeHealthMoment, NodeObservation, NodeReadings } from '../../../src/model/cluster/node-health.ts';
 import type { ZfsPoolFacts } from '../../../src/model/cluster/node.ts';
-import type { RedundancySystem, VolumeMember } from '../../../src/model/cluster/storage-redundancy.ts';
+import type { RedundancySystem, VolumeMember } from '../../../src/model/storage/storage-redundancy.ts';
 import type { NodeHealthBaseline } from '../../../src/model/plan/step.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { pveServiceNames, storage } from '../../builders/cluster.ts';

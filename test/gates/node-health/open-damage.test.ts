@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listKnownProblems, listNodeVerdicts, listOpenAreas, listWorsenedNodes } from '../../../src/gates/node-health/open-damage.ts';
 import type { NodeFacts, HostFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelFailure, KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelFailure, KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../builders/cluster.ts';
 

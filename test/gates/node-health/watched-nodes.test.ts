@@ -9,7 +9,7 @@ import {
 } from '../../../src/gates/node-health/watched-nodes.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { runPreflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
 import { clusterState, config, emptyPackageSet, node, standaloneNodeState, storage } from '../../builders/cluster.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assessBootReadiness, type BootReadinessInput } from '../../../src/gates/reboot/boot-readiness.ts';
-import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../src/model/cluster/boot.ts';
+import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../src/model/kernels/boot.ts';
 import type { BootPartition, KernelFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 

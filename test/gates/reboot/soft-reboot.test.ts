@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findSoftRebootObstacle, type SoftRebootInput } from '../../../src/gates/reboot/soft-reboot.ts';
-import type { BlockDevice } from '../../../src/model/cluster/boot.ts';
+import type { BlockDevice } from '../../../src/model/kernels/boot.ts';
 import type { FastRebootFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 

@@ -8,7 +8,7 @@ import {
   hasHookConsented,
   judgeHookResult,
 } from '../../../src/gates/run-control/hooks.ts';
-import { wholeRunSubject, type HookExecution, type HookResult, type HookSubject } from '../../../src/model/run/hook.ts';
+import { wholeRunSubject, type HookExecution, type HookResult, type HookSubject } from '../../../src/model/hooks/hook.ts';
 
 const guest = { kind: 'qemu', node: 'pve2' } as const;
 const node = { kind: 'node', title: 'pve2', name: 'pve2', turn: 'pve2' } as const;

@@ -8,7 +8,7 @@ import {
   toReservedSkip,
   type PausedRunFacts,
 } from '../../../src/gates/run-control/reservations.ts';
-import { wholeRunSubject } from '../../../src/model/run/hook.ts';
+import { wholeRunSubject } from '../../../src/model/hooks/hook.ts';
 import type { Reservation, ReservedWork } from '../../../src/model/run/reservation.ts';
 import { clusterState, guest as buildGuest, node } from '../../builders/cluster.ts';
 import { buildMachineStep } from '../../builders/plans.ts';

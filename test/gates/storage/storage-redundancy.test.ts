@@ -11,7 +11,7 @@ import type {
   RedundantStorageFacts,
   RedundantVolume,
   VolumeMember,
-} from '../../../src/model/cluster/storage-redundancy.ts';
+} from '../../../src/model/storage/storage-redundancy.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 
 type State = VolumeMember['state'];

@@ -10,7 +10,7 @@ import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { EngineHarness } from '../../engine/harness.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
 import { startCrashLoop } from '../../../sim/faults/crashing-service.ts';
-import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/node-selectors.ts';
+import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/nodes/node-selectors.ts';
 
 for (const [what, facts, expected] of [
   ['works', {}, []],

@@ -11,7 +11,7 @@ import {
 import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
 import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { ExporterRef, MachineStep, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
-import { maskPlannedHook } from '../../../src/model/run/hook-secrets.ts';
+import { maskPlannedHook } from '../../../src/model/hooks/hook-secrets.ts';
 import {
   buildMachineStep,
   buildTestMachinePlan,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderLiveViewFrame } from '../../../src/report/status/live-frame.ts';
-import { LiveRunView, createRunView, type RunView } from '../../../src/cli/live-view.ts';
+import { LiveRunView, createRunView, type RunView } from '../../../src/cli/output/live-view.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
 import { applyJournalEntry } from '../../../src/engine/journal/run-state-reducer.ts';
 import {

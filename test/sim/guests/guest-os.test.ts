@@ -13,7 +13,7 @@ import {
 import { needrestartQuery } from '../../../src/stages/pve/clients/boot/needrestart.ts';
 import { pveVersionQuery } from '../../../src/clients/linux/host.ts';
 import { runQuery, runQueries } from '../../../src/clients/core/query.ts';
-import { failedUnitsQuery } from '../../../src/clients/linux/systemd.ts';
+import { failedUnitsQuery } from '../../../src/clients/linux/systemd/systemd.ts';
 import type { Host } from '../../../src/ports/shell.ts';
 import { createSimShell } from '../../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../../sim/world/presets.ts';

@@ -6,7 +6,7 @@ import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { runScenario, type ScenarioResult } from '../../../sim/scenario/runner.ts';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { readUpdateTrials } from '../../../src/stages/pve/discovery/update-trials.ts';
+import { readUpdateTrials } from '../../../src/stages/pve/discovery/kernels/update-trials.ts';
 import { runInlineScenario } from '../../engine/harness.ts';
 import { runProxrollAgent } from '../../sim/scenario-agent.ts';
 

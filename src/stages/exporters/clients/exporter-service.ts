@@ -19,7 +19,7 @@ import {
   type Query,
 } from '../../../clients/core/query.ts';
 
-import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
+import { parseUnitProperties } from '../../../clients/linux/systemd/systemd.ts';
 
 /** The installation state of an exporter's package. The state `half` means that dpkg has not finished installing the package. */
 export interface ExporterPackageState {

@@ -12,7 +12,7 @@ import {
 import { exporterPackageQuery } from '../clients/exporter-service.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import { exporterUnitName, packageListRefreshUnitName } from '../../../clients/linux/unit-names.ts';
+import { exporterUnitName, packageListRefreshUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';

@@ -1,6 +1,6 @@
 /** These steps verify that the exporter serves metrics and that Prometheus scrapes it. */
 import { runQuery } from '../../../clients/core/query.ts';
-import { unitLogQuery } from '../../../clients/linux/systemd.ts';
+import { unitLogQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

@@ -16,7 +16,7 @@ import {
   packageDiskSpaceQuery,
 } from '../../../clients/linux/os-facts.ts';
 import { osVersionQuery } from '../../../clients/linux/support-dates.ts';
-import { unitStateQuery, type SystemdUnitState } from '../../../clients/linux/systemd.ts';
+import { unitStateQuery, type SystemdUnitState } from '../../../clients/linux/systemd/systemd.ts';
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { newRelease, oldRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import type { GuestKind } from '../../../model/guests/guest.ts';
@@ -29,7 +29,7 @@ import { renamedSysctlConfKeysQuery, sysctlConfKeysQuery } from '../../pve/clien
 import { tryQueries, tryRead } from '../../pve/discovery/try-read.ts';
 import { tryNewSources, type SourceTrial } from '../../pve/release-upgrade/source-trial.ts';
 import { areSourcesSwitched, translateSources } from '../../pve/release-upgrade/source-translation.ts';
-import { isThirdPartyRepository } from '../../../model/cluster/repository-origin.ts';
+import { isThirdPartyRepository } from '../../../model/packages/repository-origin.ts';
 import { manualPackagesQuery, releaseSurveyQuery, type ReleaseSurvey } from '../clients/release-survey.ts';
 
 export interface GuestPackageState {

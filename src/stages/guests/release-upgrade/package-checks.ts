@@ -1,6 +1,6 @@
 /** Judges a guest's packages, and the upgrade that apt has simulated with the new repositories. */
 import { formatDpkgAudit, formatDpkgRepairCommands } from '../../../clients/apt/dpkg.ts';
-import { findFileSystemForPath } from '../../../model/cluster/file-systems.ts';
+import { findFileSystemForPath } from '../../../model/storage/file-systems.ts';
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { newRelease } from '../../../model/cluster/supported-upgrade.ts';
 import { aptCachePath } from '../../../model/packages/archive-retention.ts';

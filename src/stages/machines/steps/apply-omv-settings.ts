@@ -3,7 +3,7 @@
  */
 import { omvApplyModulesArgv, omvNetworkModules, omvPendingModulesQuery } from '../clients/openmediavault.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { openMediaVaultApplyUnitName } from '../../../clients/linux/unit-names.ts';
+import { openMediaVaultApplyUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';

@@ -7,7 +7,7 @@
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
-import { backupUnitName } from '../../../clients/linux/unit-names.ts';
+import { backupUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { GuestSkippedError } from '../../../engine/machines/skipped-turns.ts';
 import { listTurnSteps } from '../../../engine/turns/turn-progress.ts';
@@ -38,7 +38,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { mib } from '../../../model/text/format.ts';
 import { isAtOrAfter, measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
-import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
+import { readGuestAndHaState } from '../../pve/discovery/guests/observe-guests.ts';
 import { findBackupFailureCause, findOwningRun, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { readDependenciesDisruptedByOutage } from '../dependencies/dependencies.ts';

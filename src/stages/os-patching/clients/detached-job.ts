@@ -5,7 +5,7 @@
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
-import { sanitizeLogTail, maxUnitLogBytes } from '../../../clients/linux/systemd.ts';
+import { sanitizeLogTail, maxUnitLogBytes } from '../../../clients/linux/systemd/systemd.ts';
 
 /**
  * This shell script starts a command in the background. Its arguments are the job's folder followed by the command. When the command has

@@ -5,7 +5,7 @@ import type { Argv, GuestExecRoute } from '../../../ports/shell.ts';
 import { readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { jsonQuery, lenientBooleanSchema } from '../../../clients/core/lenient-json.ts';
 import { nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';
-import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { wasCommandRefusedByLock } from '../../../clients/proxmox/guests/qm-pct.ts';
 

@@ -7,7 +7,7 @@
 import { encodeAptPreferences, printAptPreferencesFunction } from '../../../clients/apt/pins.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
 import { createUnparsableOutputError, textQuery, type Query } from '../../../clients/core/query.ts';
-import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
 import type { WithheldVersion } from '../../../model/packages/package-set.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';

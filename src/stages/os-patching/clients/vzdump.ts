@@ -1,7 +1,7 @@
 /** Makes, protects and deletes a guest's backup. Source: PVE/VZDump.pm in pve-manager, and API2/Storage/Content.pm in pve-storage. */
 import { assertNotCliOption, commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../../clients/core/command.ts';
 import { optionalFileQuery, type Query } from '../../../clients/core/query.ts';
-import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
+import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';

@@ -3,7 +3,7 @@
  * Each guest has at most one such job at a time.
  */
 import type { HostShell } from '../../../clients/core/command.ts';
-import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { GuestExecRoute } from '../../../ports/shell.ts';

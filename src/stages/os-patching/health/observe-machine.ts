@@ -9,7 +9,7 @@ import {
   listeningPortsQuery,
   type ListeningPort,
 } from '../../../clients/linux/os-facts.ts';
-import { failedUnitsQuery, hasBootedQuery } from '../../../clients/linux/systemd.ts';
+import { failedUnitsQuery, hasBootedQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { readWorkloads, workloadQueries } from '../../../engine/health/read-workloads.ts';
 import { findResolvedName, getLookupQueries, type LookupResult } from '../../../engine/health/system-health.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';

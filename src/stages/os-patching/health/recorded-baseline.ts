@@ -5,7 +5,7 @@ import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { shellProbe, type MachineBaseline, type NodeResourceUse, type ServedResources } from '../../../model/run/health.ts';
+import { shellProbe, type MachineBaseline, type NodeResourceUse, type ServedResources } from '../../../model/health/health.ts';
 import { findDoubt } from '../../../engine/turns/remaining-work.ts';
 import { ignoredUnitPattern } from '../../../model/health/systemd-units.ts';
 import { parseWorkload, type Workload } from '../../../model/health/workload.ts';

@@ -5,7 +5,7 @@ import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isKernelImagePackage } from '../restart-need/restart-reasons.ts';
-import { findFileSystemForPath } from '../../../model/cluster/file-systems.ts';
+import { findFileSystemForPath } from '../../../model/storage/file-systems.ts';
 import { allowsDeletingDownloads, aptCachePath } from '../../../model/packages/archive-retention.ts';
 import { cachedArchivesQuery, keepsDownloadsQuery } from '../../../clients/apt/archive-cache.ts';
 import type { HostShell } from '../../../clients/core/command.ts';

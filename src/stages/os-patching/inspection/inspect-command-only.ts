@@ -9,7 +9,7 @@ import {
   globalIpAddressesQuery,
   listeningPortsQuery,
 } from '../../../clients/linux/os-facts.ts';
-import { runsSystemdQuery } from '../../../clients/linux/systemd.ts';
+import { runsSystemdQuery } from '../../../clients/linux/systemd/systemd.ts';
 import type { Config } from '../../../config/schema.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';

@@ -33,7 +33,7 @@ import {
   osReleaseQuery,
   type OsRelease,
 } from '../../../clients/linux/os-facts.ts';
-import { runsSystemdQuery } from '../../../clients/linux/systemd.ts';
+import { runsSystemdQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../../clients/apt/unattended-upgrades.ts';
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { optionalQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
@@ -71,17 +71,17 @@ import { suggestGuestAccessFix, isBlockedBySelinux, useSshFix } from './guest-ac
 import { selectAptUpgrades } from '../../../engine/cves/select-upgrades.ts';
 import { recordSkippedUpdates } from '../../../model/cves/security-selection.ts';
 import { createWaitContext, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
-import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
 import { simulateWithPins } from '../../../clients/apt/withheld-updates.ts';
 import { damagedRejectionsAdvice } from '../../../model/packages/rejection-text.ts';
 import { continueKernelPolicy } from '../../../engine/approval/kernel-policy.ts';
 import { listSeriesPins } from '../../../gates/kernels/kernel-series.ts';
-import { addKernelSeriesChange } from '../../../model/cluster/kernel-waits.ts';
+import { addKernelSeriesChange } from '../../../model/kernels/kernel-waits.ts';
 import { readKernelSeriesChange } from './kernel-series.ts';
 import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
 import { explainSecurityOnlySkip } from './unmarked-updates.ts';
 import { withholdUpdates, type PatchHistory, type WithholdingInput } from './withhold-updates.ts';
-import { readLoadedDrivers } from '../../../clients/linux/dkms.ts';
+import { readLoadedDrivers } from '../../../clients/linux/kernel/dkms.ts';
 import { countPendingUpdates } from '../package-managers/count-only.ts';
 import type { PackageManagerDriver } from '../package-managers/driver.ts';
 import { findDriverForSystem } from '../package-managers/index.ts';

@@ -2,7 +2,7 @@
 import { measureMsSinceFirstSeen } from '../../../engine/state-files/first-seen.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import { decideKernelSeries, findNewKernelSeries } from '../../../gates/kernels/kernel-series.ts';
-import { listProxmoxKernelReleases } from '../../../model/cluster/kernel-waits.ts';
+import { listProxmoxKernelReleases } from '../../../model/kernels/kernel-waits.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { getRejectionScope } from '../../../model/packages/rejection.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

@@ -1,5 +1,5 @@
 /** Builds the driver of a package manager without pins from its commands. */
-import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';

@@ -2,7 +2,7 @@
  * These steps refresh and upgrade a machine whose package manager has no pins. The installed versions show success, not the exit code.
  * When a package script fails, dnf still installs the package, but whether it exits with 0 depends on the dnf release.
  */
-import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { packageListRefreshUnitName, upgradeUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { trackSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import {

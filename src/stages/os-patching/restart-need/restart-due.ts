@@ -16,7 +16,7 @@ import { getListRecordedBeforePatching, refreshMachineConnectionTarget } from '.
 import { readRebootRequests } from '../clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
 import { listDueRestartReasons } from './restart-reasons.ts';
-import { readLoadedDrivers } from '../../../clients/linux/dkms.ts';
+import { readLoadedDrivers } from '../../../clients/linux/kernel/dkms.ts';
 import { readOutdatedServices } from './outdated-services.ts';
 import { packageManagerNames, getPackageStepName } from '../../../model/packages/package-manager.ts';
 import { packageManagerDrivers } from '../package-managers/index.ts';

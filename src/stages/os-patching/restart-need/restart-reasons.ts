@@ -1,6 +1,6 @@
 /** Decides which packages make a guest or another machine need a restart. */
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
-import { describeRebootFlag } from '../../../model/cluster/boot.ts';
+import { describeRebootFlag } from '../../../model/kernels/boot.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { packageManagerDrivers } from '../package-managers/index.ts';
 

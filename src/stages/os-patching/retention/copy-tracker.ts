@@ -10,7 +10,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
-import type { HealthProblem } from '../../../model/run/health.ts';
+import type { HealthProblem } from '../../../model/health/health.ts';
 import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 import { listHeldCopies } from '../../../model/records/held-copies.ts';
 

@@ -1,7 +1,7 @@
 /** Finds out which snapshots earlier runs have left on a guest, and deletes those that it no longer needs. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';

@@ -17,7 +17,7 @@ import { findPlannedBackup } from '../../../model/plan/protection.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isRemainingBackup, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
-import type { HealthProblem } from '../../../model/run/health.ts';
+import type { HealthProblem } from '../../../model/health/health.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { findRunOfSnapshot } from '../clients/guest-snapshots.ts';
 import { findOwningRun } from '../clients/vzdump.ts';

@@ -3,7 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { optionalQuery, runQueries, runQueryList } from '../../../clients/core/query.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
 import { serviceLogQuery, syslogTailQuery } from '../clients/startup.ts';
-import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
+import { failedUnitsQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isTransientError, unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';

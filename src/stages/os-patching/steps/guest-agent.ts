@@ -6,7 +6,7 @@
 import { aptInstallArgv } from '../../../clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { propertiesByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';

@@ -1,8 +1,8 @@
 /** Restarts a machine. A guest is restarted by its node, because a reboot from inside would keep the old QEMU process. */
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
-import { scheduleReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
-import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
+import { scheduleReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd/systemd.ts';
+import { rebootUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';

@@ -9,7 +9,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { logicalVolumesQuery, recreateThinVolumeCommand } from '../../../clients/linux/thin-pool.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
-import { getThinSnapshotVolume } from '../../../model/cluster/thin-pool.ts';
+import { getThinSnapshotVolume } from '../../../model/storage/thin-pool.ts';
 import { locateChainImage, type ChainImage } from '../../../model/guests/volume-chain.ts';
 import { imageNamesQuery, volumePathQuery } from '../clients/volume-paths.ts';
 import { getVolumeName, readPoolName, type GuestStorage } from './read-pools.ts';

@@ -8,7 +8,7 @@ import type { MachineStepHandler } from '../../../engine/context/step-handler.ts
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { allocatesOnWrite, assessPoolSpace, type PoolFacts, type PoolVerdict } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listGuestDiskStorages } from '../../../model/cluster/mounts.ts';
+import { listGuestDiskStorages } from '../../../model/storage/mounts.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';
 import { takesSnapshot } from '../../../model/plan/protection.ts';

@@ -8,12 +8,12 @@ import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-error
 import type { PoolCondition, PoolState } from '../../../gates/storage/pool-fault.ts';
 import { allocatesOnWrite } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import type { ThinPoolLimits, ThinPoolUsage } from '../../../model/cluster/thin-pool.ts';
+import type { ThinPoolLimits, ThinPoolUsage } from '../../../model/storage/thin-pool.ts';
 import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { Shell } from '../../../ports/shell.ts';
-import { readGuestAndHaState } from '../../pve/discovery/observe-guests.ts';
+import { readGuestAndHaState } from '../../pve/discovery/guests/observe-guests.ts';
 import { zfsAvailableQuery, zfsPoolHealthQuery } from '../clients/zfs.ts';
 
 /** One storage under a guest. */

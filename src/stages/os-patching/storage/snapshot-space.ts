@@ -8,7 +8,7 @@ import {
   type PoolFacts,
 } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { findThinThresholdExcess, type ThinPoolLimits, type ThinPoolUsage } from '../../../model/cluster/thin-pool.ts';
+import { findThinThresholdExcess, type ThinPoolLimits, type ThinPoolUsage } from '../../../model/storage/thin-pool.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { InspectedSystem } from '../../../model/plan/planning-record.ts';

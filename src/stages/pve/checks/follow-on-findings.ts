@@ -12,7 +12,7 @@ import { findReasonsGuestCannotMove } from '../../../model/guests/migration-obst
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { formatList, mib } from '../../../model/text/format.ts';
-import { findFileSystemForPath } from '../../../model/cluster/file-systems.ts';
+import { findFileSystemForPath } from '../../../model/storage/file-systems.ts';
 import { aptCachePath } from '../../../model/packages/archive-retention.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { assessQuorumWithoutNode } from './cluster/quorum-votes.ts';

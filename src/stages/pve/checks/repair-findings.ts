@@ -5,7 +5,7 @@ import { describeZfsPoolProblem } from '../../../model/cluster/node.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { formatRollbackCommand } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
-import { listGuestsToEvacuate } from '../discovery/node-selectors.ts';
+import { listGuestsToEvacuate } from '../discovery/nodes/node-selectors.ts';
 import type { FindingWithoutCheckName, PreflightContext } from './check-context.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 

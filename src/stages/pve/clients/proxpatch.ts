@@ -3,7 +3,7 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { createUnparsableOutputError, listProgramStderrLines, rawQuery, textQuery, type Query } from '../../../clients/core/query.ts';
-import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
+import { parseUnitProperties } from '../../../clients/linux/systemd/systemd.ts';
 import type { ProxpatchConfig, ProxpatchFacts } from '../../../model/cluster/proxpatch.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';

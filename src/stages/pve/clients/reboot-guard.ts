@@ -12,7 +12,7 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { cephBaseArgv } from './ceph/command.ts';
-import { getRebootAlertCaPath, rebootTimeoutAlertUnitName } from '../../../clients/linux/unit-names.ts';
+import { getRebootAlertCaPath, rebootTimeoutAlertUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 
 export interface RebootAlertTimerSettings {
   readonly run: string;

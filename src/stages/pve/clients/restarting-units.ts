@@ -1,7 +1,7 @@
 /** Finds the services of a node that systemd has restarted again and again. Such a service is never listed as failed. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../clients/core/command.ts';
 import { matchOutputOrThrow, textQuery, type Query } from '../../../clients/core/query.ts';
-import { parseUnitFacts } from '../../../clients/linux/unit-facts.ts';
+import { parseUnitFacts } from '../../../clients/linux/systemd/unit-facts.ts';
 import type { RestartingUnit } from '../../../model/cluster/node.ts';
 import { listServiceWorkloads } from '../../../model/health/systemd-units.ts';
 import { minLoopCrashes } from '../../../model/health/workload.ts';

@@ -27,14 +27,14 @@ import {
   readBackupServerTasks,
   readFileServerDependencies,
   readImminentJobs,
-} from './backup-servers.ts';
-import { listHaServices } from './ha-settled.ts';
-import { isGuestUp, readNodeBootState, withStartedGuests } from './live-guests.ts';
+} from './backups/backup-servers.ts';
+import { listHaServices } from './guests/ha-settled.ts';
+import { isGuestUp, readNodeBootState, withStartedGuests } from './guests/live-guests.ts';
 import { refreshClusterState, withCurrentStorageServers } from './refresh.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
-import { readNameServerDependencies, type InterruptionCircumstances } from './name-server-activity.ts';
+import { readNameServerDependencies, type InterruptionCircumstances } from './network/name-server-activity.ts';
 import type { Config } from '../../../config/schema.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];

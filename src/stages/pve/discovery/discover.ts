@@ -14,20 +14,20 @@ import type { HostQueryResult } from '../../../model/cluster/node.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { addStoredBackupsToClusterState } from './backup-listings.ts';
-import { addBackupServerTasksToGuests } from './backup-servers.ts';
-import { completeCephFacts } from './ceph.ts';
-import { addMissingDiskSizes } from './disk-sizes.ts';
-import { addStatusOfIsolatedGuests } from './isolated-guests.ts';
-import { collectNodeFacts } from './observe-host.ts';
-import { locateNameServers } from './name-servers.ts';
-import { locatePathMounts } from './path-mounts.ts';
-import { buildRouteFacts, readClusterRoutes } from './routes.ts';
-import { locateStorageServers } from './storage-servers.ts';
-import { readThinPools } from './thin-pools.ts';
+import { addStoredBackupsToClusterState } from './backups/backup-listings.ts';
+import { addBackupServerTasksToGuests } from './backups/backup-servers.ts';
+import { completeCephFacts } from './storage/ceph.ts';
+import { addMissingDiskSizes } from './guests/disk-sizes.ts';
+import { addStatusOfIsolatedGuests } from './guests/isolated-guests.ts';
+import { collectNodeFacts } from './nodes/observe-host.ts';
+import { locateNameServers } from './network/name-servers.ts';
+import { locatePathMounts } from './storage/path-mounts.ts';
+import { buildRouteFacts, readClusterRoutes } from './network/routes.ts';
+import { locateStorageServers } from './storage/storage-servers.ts';
+import { readThinPools } from './storage/thin-pools.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { readGuestAndHaState, addReplicas, getClusterSettings } from './observe-guests.ts';
-import { addNodeAddresses, addNodeFiles } from './node-resources.ts';
+import { readGuestAndHaState, addReplicas, getClusterSettings } from './guests/observe-guests.ts';
+import { addNodeAddresses, addNodeFiles } from './nodes/node-resources.ts';
 import {
   noVotes,
   observeQuorum,
@@ -36,24 +36,24 @@ import {
   addQdeviceGuest,
   buildNodeFacts,
   markDepartedMembers,
-} from './membership.ts';
+} from './nodes/membership.ts';
 import { tryQueries, tryRead } from './try-read.ts';
 import { withVmMemorySetting } from '../../../model/guests/guest.ts';
 import { getAlertmanagerConfig } from '../../../config/sections/alertmanager.ts';
 import { readAlertmanagerFacts } from '../../../engine/alertmanager/connection.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { readRejections } from '../../../clients/proxmox/cluster/rejections.ts';
-import { readRecordedTrials, storeKernelRecords, withoutClearedFailures } from './update-trials.ts';
+import { readRecordedTrials, storeKernelRecords, withoutClearedFailures } from './kernels/update-trials.ts';
 import { addKernelEvidence } from '../../../gates/kernels/kernel-evidence.ts';
-import { addBootFindings } from './node-health.ts';
-import type { LeadNodeDecision } from '../../../model/cluster/kernel-waits.ts';
-import { KernelWaits } from './kernel-waits.ts';
-import { readWithLeadNodeReview } from './lead-node.ts';
-import { keepUnusedNodeFixes, readUnusedNodeFixes } from './unused-fixes.ts';
+import { addBootFindings } from './nodes/node-health.ts';
+import type { LeadNodeDecision } from '../../../model/kernels/kernel-waits.ts';
+import { KernelWaits } from './kernels/kernel-waits.ts';
+import { readWithLeadNodeReview } from './kernels/lead-node.ts';
+import { keepUnusedNodeFixes, readUnusedNodeFixes } from './nodes/unused-fixes.ts';
 import { withShutdownFallbacks } from '../../../gates/drain/shutdown-fallback.ts';
-import { addRunningMachines } from './running-machines.ts';
+import { addRunningMachines } from './guests/running-machines.ts';
 import { readRecordSummary } from '../../../engine/records/record-store.ts';
-import { addNamedGuests } from './named-guests.ts';
+import { addNamedGuests } from './guests/named-guests.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.

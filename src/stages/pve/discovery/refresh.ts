@@ -7,15 +7,15 @@ import type { HostFacts } from '../../../model/cluster/node.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
-import { pollGuestAndHaState, getClusterSettings } from './observe-guests.ts';
+import { pollGuestAndHaState, getClusterSettings } from './guests/observe-guests.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import type { QuorumVotes } from '../../../model/run/event.ts';
 import { listUnreadStorageFacts } from '../../../gates/disruption/dependencies.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { copyKnownDiskSizes } from './disk-sizes.ts';
-import { listNewHaMoves } from './ha-moves.ts';
+import { copyKnownDiskSizes } from './guests/disk-sizes.ts';
+import { listNewHaMoves } from './guests/ha-moves.ts';
 import { withShutdownFallbacks } from '../../../gates/drain/shutdown-fallback.ts';
 import { addFormerNames } from '../../../model/records/named-guests.ts';
 

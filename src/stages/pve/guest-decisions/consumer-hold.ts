@@ -10,7 +10,7 @@ import { decideFirst, startOperation, warn, type GuestDecision } from './actions
 import { deriveGuestState, isShutdownOperation } from './guest-state.ts';
 import { usesStorageOfGuest } from './open-shutdown.ts';
 import { prepareRepeatedShutdown } from './preparation.ts';
-import { findStoppingServer } from './return-review.ts';
+import { findStoppingServer } from './return/return-review.ts';
 import { hasBootedSince, isUp, type Situation } from './situation.ts';
 
 type StoppedChange = Extract<TemporaryGuestChange, { kind: 'guest-stopped' }>;

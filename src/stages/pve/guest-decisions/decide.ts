@@ -7,20 +7,20 @@
  * - The steps `drain` and `stop-guests` set the goal `off-node` (`evacuate-node.ts`).
  * - The step `return` sets `home`, also when a run pauses or is cancelled (`return-guests.ts`).
  * - The steps that patch a guest or a storage server, and `canary`, set the goals of `power.ts`.
- * - `rollout/consumer-watch.ts` sets `consumers-stopped` whenever a machine's step is polled (`consumer-hold.ts`).
+ * - `rollout/guests/consumer-watch.ts` sets `consumers-stopped` whenever a machine's step is polled (`consumer-hold.ts`).
  */
 import { listActiveGuestMoves, type GuestMove } from '../../../engine/journal/run-state.ts';
 import type { DrainStep, MoveGuestsBackStep } from '../../../model/plan/step.ts';
 import { decideFirst, end, type GuestAction, type GuestDecision } from './actions.ts';
-import { decideAfterDrainOperation } from './after-drain-operation.ts';
-import { decideAfterReturnOperation } from './after-return-operation.ts';
+import { decideAfterDrainOperation } from './drain/after-drain-operation.ts';
+import { decideAfterReturnOperation } from './return/after-return-operation.ts';
 import { limitAttempts } from './attempt-limit.ts';
 import { listHeldConsumers, stopBootedConsumers } from './consumer-hold.ts';
-import { decideDrainWindDown } from './drain-wind-down.ts';
-import { decideEvacuation } from './evacuate-node.ts';
+import { decideDrainWindDown } from './drain/drain-wind-down.ts';
+import { decideEvacuation } from './drain/evacuate-node.ts';
 import { decideOperationResult } from './operation-result.ts';
 import { decidePower, type PowerGoalPhase } from './power.ts';
-import { decideReturn } from './return-guests.ts';
+import { decideReturn } from './return/return-guests.ts';
 import type { GuestOperationResult, Situation } from './situation.ts';
 
 export type GuestGoal =

@@ -12,7 +12,7 @@ import {
 } from '../../../model/guests/guest.ts';
 import type { DrainStep, StepId } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { findFailedHaServices, listNewHaErrors } from '../discovery/ha-settled.ts';
+import { findFailedHaServices, listNewHaErrors } from '../discovery/guests/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { formatLogHint, type Situation, findRunningTask } from './situation.ts';
 

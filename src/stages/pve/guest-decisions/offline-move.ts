@@ -10,7 +10,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { findReleaseObstacles } from '../../../model/guests/release-obstacles.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { identifyGuest, recordChange, rememberGuest, startOperation, type GuestAction, type GuestDecision } from './actions.ts';
-import { chooseDrainTarget } from './drain-target.ts';
+import { chooseDrainTarget } from './drain/drain-target.ts';
 import { deriveGuestState, findGuestChange, getOfflineMovePhase, listVmidsWithUnfinishedMove } from './guest-state.ts';
 import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
 import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';

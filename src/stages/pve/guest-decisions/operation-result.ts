@@ -1,5 +1,5 @@
 /** Decides how a migration, shutdown or start has ended. The exit code of `qm` or `pct` is not trusted: the guest itself is observed. */
-import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import {
   classifyGuestCommandFailure,
   didCommandFailBeforeTouchingGuest,
@@ -17,7 +17,7 @@ import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { end, once, reportLostGuest, warn, type GuestAction, type GuestDecision } from './actions.ts';
 import { isShutdownOperation } from './guest-state.ts';
 import { isWithinGracePeriod } from './open-shutdown.ts';
-import { mayTargetHaveCaused } from './return-failures.ts';
+import { mayTargetHaveCaused } from './return/return-failures.ts';
 import {
   formatLogHint,
   getGuestLogName,

@@ -4,7 +4,7 @@
  * The executor checks the gates before it lets a step make its request, so each goal has two phases. `request` asks for the change once,
  * and `verify` follows it to its end.
  */
-import { guestOperationUnitName } from '../../../clients/linux/unit-names.ts';
+import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { didCommandFailBeforeTouchingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { StoppedGuestChange } from '../../../model/run/temporary-change.ts';
 import { isAtOrAfter } from '../../../model/time/age.ts';

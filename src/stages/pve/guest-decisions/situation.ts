@@ -11,13 +11,13 @@ import type { GuestOperation } from '../../../model/run/event.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import { measureAge, type Timeline, isUptimeWithin } from '../../../model/time/age.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
-import type { HaSettleProgress } from '../discovery/ha-settled.ts';
-import type { NodeBootState } from '../discovery/live-guests.ts';
-import type { InterruptionCircumstances } from '../discovery/name-server-activity.ts';
+import type { HaSettleProgress } from '../discovery/guests/ha-settled.ts';
+import type { NodeBootState } from '../discovery/guests/live-guests.ts';
+import type { InterruptionCircumstances } from '../discovery/network/name-server-activity.ts';
 import type { RefreshedClusterState } from '../discovery/refresh.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
-import type { ShareServer } from '../../../model/run/health.ts';
+import type { ShareServer } from '../../../model/health/health.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 
 export type GuestRef = Pick<GuestFacts, 'node' | 'vmid' | 'kind'>;

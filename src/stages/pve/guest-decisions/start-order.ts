@@ -8,14 +8,14 @@ import {
   listStoragesProvidedByMachine,
 } from '../../../gates/disruption/dependencies.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listGuestShares } from '../../../model/cluster/mounts.ts';
+import { listGuestShares } from '../../../model/storage/mounts.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { getAttempts, type Situation } from './situation.ts';
 import { findLatestBaseline, listShareServers } from '../../../gates/disruption/file-servers.ts';
-import type { ShareServer } from '../../../model/run/health.ts';
+import type { ShareServer } from '../../../model/health/health.ts';
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {
   const getBytes = (guest: GuestFacts): number => valueOrDefault(getRequiredMemoryBytes(guest), Infinity);

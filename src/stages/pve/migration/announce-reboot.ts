@@ -9,7 +9,7 @@ import { buildPreRebootSummary } from '../../../model/cluster/node-summary.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { listGuestsToShutDown } from '../plan/guest-shutdown.ts';
 
 /**

@@ -10,14 +10,14 @@ import { StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../en
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { listNameServersAtRiskInHaMaintenance, isNameServer } from '../../../gates/disruption/name-servers.ts';
 import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
-import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
+import { listKernelRecords } from '../../../model/kernels/update-trials.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { hasHaFailback, listTargetsBeforeHaMaintenance } from '../../../model/guests/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { listHaServices } from '../discovery/ha-settled.ts';
-import { isGuestUp } from '../discovery/live-guests.ts';
+import { listHaServices } from '../discovery/guests/ha-settled.ts';
+import { isGuestUp } from '../discovery/guests/live-guests.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { chooseMigrationTarget } from '../placement/targets.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
@@ -27,7 +27,7 @@ import { findPlannedTargetNode } from '../guest-decisions/reserved-capacity.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { listRefusingHaTargets, listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;

@@ -3,7 +3,7 @@ import { isShareUsableQuery } from '../../../clients/proxmox/storage-status.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { findFailureCauseInLog } from '../../../clients/core/failure-cause.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
-import { isShuttingDownQuery, unitLogQuery } from '../../../clients/linux/systemd.ts';
+import { isShuttingDownQuery, unitLogQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import {
@@ -22,10 +22,10 @@ import { getHaServiceId } from '../../../model/guests/guest.ts';
 import { hasSystemdJobJustEnded, maxJobLogLines, readSystemdJobState } from '../../debian/systemd-job.ts';
 import { readClusterTasks, taskLogQuery } from '../clients/tasks.ts';
 import { assessGuestRestart } from '../discovery/dependencies.ts';
-import { detectStartingGuests, readGuestState, readNodeBootState } from '../discovery/live-guests.ts';
+import { detectStartingGuests, readGuestState, readNodeBootState } from '../discovery/guests/live-guests.ts';
 import { hasPmxcfsChanged, isGuestPollDue, readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState, withCurrentStorageServers } from '../discovery/refresh.ts';
-import { describeHaActivity } from '../guest-decisions/drain-wind-down.ts';
+import { describeHaActivity } from '../guest-decisions/drain/drain-wind-down.ts';
 import { getFactKey, tryDecision } from '../guest-decisions/observation.ts';
 import { getOperationUnit } from '../guest-decisions/operation-result.ts';
 import {

@@ -1,6 +1,6 @@
 /** Carries out guest actions, and decides nothing. ARCHITECTURE.md lists the few other files that can stop or start a guest. */
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
-import { stopUnit } from '../../../clients/linux/systemd.ts';
+import { stopUnit } from '../../../clients/linux/systemd/systemd.ts';
 import {
   guestRestartArgv,
   guestShutdownArgv,
@@ -18,7 +18,7 @@ import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../mode
 import type { GuestOperation } from '../../../model/run/event.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import { removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
-import { noteHaMoveRequest } from '../discovery/name-server-activity.ts';
+import { noteHaMoveRequest } from '../discovery/network/name-server-activity.ts';
 import type { GuestAction } from '../guest-decisions/actions.ts';
 import { getFactKey } from '../guest-decisions/observation.ts';
 import { getOperationKey, getOperationUnit } from '../guest-decisions/operation-result.ts';

@@ -14,7 +14,7 @@ import {
 import { getMajorVersion } from '../../../model/packages/version.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
 

@@ -12,7 +12,7 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import type { RestartCephStep } from '../../../model/plan/step.ts';
 import { getCephUnitName } from '../clients/ceph/units.ts';
-import { findPresentCeph } from '../discovery/node-selectors.ts';
+import { findPresentCeph } from '../discovery/nodes/node-selectors.ts';
 import { isNodeNeverRebooted } from '../../../config/node-settings.ts';
 import { describeRebootNever } from './reboot-decision.ts';
 

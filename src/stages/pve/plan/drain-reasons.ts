@@ -6,7 +6,7 @@ import { isHaMaintenanceRequested, type ClusterState } from '../../../model/clus
 import { listGuestDisruptingUpgrades, listHaRestartingUpgrades, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
-import { getHostFacts, isHaInUse } from '../discovery/node-selectors.ts';
+import { getHostFacts, isHaInUse } from '../discovery/nodes/node-selectors.ts';
 import { isRebootCertain } from './required-reboot.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

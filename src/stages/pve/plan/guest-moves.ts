@@ -5,7 +5,7 @@
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { createCompatibilityCheck } from '../../../model/guests/migration-obstacles.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { getMigrationOptions } from '../placement/targets.ts';
 import { searchGuestMoves, type GuestMoveSearchResult } from '../placement/move-search.ts';
 import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/solver/bounds.ts';

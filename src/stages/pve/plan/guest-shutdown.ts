@@ -10,7 +10,7 @@ import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluste
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/node-selectors.ts';
+import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/nodes/node-selectors.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 

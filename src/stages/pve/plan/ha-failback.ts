@@ -6,7 +6,7 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 
 /** Returns a note for a node that enters HA maintenance. It ends with a command, so it must be the node's last one. */
 export function describeHaFailback(node: string, cluster: ClusterState, config: Config): string | undefined {

@@ -26,7 +26,7 @@ import {
   isHaInUse,
   listNodeOsds,
   isAutostartingGuests,
-} from '../discovery/node-selectors.ts';
+} from '../discovery/nodes/node-selectors.ts';
 import { planRollbackSteps, planUnpinSteps } from './rollback-steps.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';

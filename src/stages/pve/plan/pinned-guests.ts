@@ -1,12 +1,12 @@
 /** Decides what happens to a node that has its own `reboot: never`, or whose reboot the timer skips, and guests that cannot leave it. */
-import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
+import { formatNodeRetryOption } from '../../../model/schedules/run-schedule.ts';
 import { isRebootHeldBack } from '../../../config/node-settings.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getGuestPolicy } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { formatList, pluralize } from '../../../model/text/format.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { chooseDrainScope, describeDrainReason } from './drain-reasons.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';

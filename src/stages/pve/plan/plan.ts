@@ -28,7 +28,7 @@ import { addGuestMovesToPlans } from './guest-moves.ts';
 import { describeFileServerRestart } from './file-server-restarts.ts';
 import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
 import { describeUnusedFixes } from './reboot-reasons.ts';
-import { buildNodeHealthBaseline, getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
+import { buildNodeHealthBaseline, getHostFacts, listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import {
   planStepsAfterManualMaintenance,
   planStepsUpToManualMaintenance,
@@ -47,7 +47,7 @@ import { describeHaFailback } from './ha-failback.ts';
 import { describeStaleReplicas } from './stale-replicas.ts';
 import { listPackageNotes } from '../../../model/packages/rejection-text.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../../../model/cluster/kernel-pin.ts';
+import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../../../model/kernels/kernel-pin.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { withPlannedKernelPins } from './kernel-pin.ts';
 import { describeGuestsNeedingRestart } from './rollback-steps.ts';

@@ -7,8 +7,8 @@ import { stripArchitecture, type PackageSet } from '../../../model/packages/pack
 import { knownValue, mapQueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { RebootStep } from '../../../model/plan/step.ts';
-import { getHostFacts, listNodeOsds } from '../discovery/node-selectors.ts';
-import { getKexecBootHistoryPath } from '../discovery/quick-boot-history.ts';
+import { getHostFacts, listNodeOsds } from '../discovery/nodes/node-selectors.ts';
+import { getKexecBootHistoryPath } from '../discovery/kernels/quick-boot-history.ts';
 import { isUpdateActiveWithoutReboot } from '../clients/boot/needrestart.ts';
 import { predictRebootReasons, findNewKernel } from './reboot-reasons.ts';
 import { getNodeSettings } from '../../../config/node-settings.ts';

@@ -1,11 +1,11 @@
 /** Lists the reasons why a node must reboot, either predicted from its pending packages or derived from its current state. */
-import { describeRebootFlag } from '../../../model/cluster/boot.ts';
+import { describeRebootFlag } from '../../../model/kernels/boot.ts';
 import { isUpdateActiveWithoutReboot, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
-import { listPendingKernels } from '../../../model/cluster/kernel-waits.ts';
+import { listPendingKernels } from '../../../model/kernels/kernel-waits.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { addSecurityFixes, listSecurityFixes } from '../../../model/cves/security-fixes.ts';

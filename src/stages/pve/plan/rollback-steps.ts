@@ -5,7 +5,7 @@ import { stripArchitecture, type PackageSet } from '../../../model/packages/pack
 import { buildNodeStepId, formatRejectedVersions, type Step } from '../../../model/plan/step.ts';
 import { formatRollbackTarget } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { predictKernelReplacingPin } from './kernel-pin.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

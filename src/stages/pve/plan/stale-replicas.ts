@@ -5,7 +5,7 @@ import { isReplicaStale } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
 import { formatGuestTitle, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-scope.ts';
 
 /**

@@ -11,7 +11,7 @@ import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../mode
 import { createCompatibilityCheck } from '../../../model/guests/migration-obstacles.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { formatList } from '../../../model/text/format.ts';
-import { listActiveGuests } from '../discovery/node-selectors.ts';
+import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { getMigrationOptions } from '../placement/targets.ts';
 import { planCanarySteps } from './canaries.ts';
 

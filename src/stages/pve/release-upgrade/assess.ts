@@ -4,7 +4,7 @@ import { getAcceptanceId } from '../../../gates/admission/acceptance.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
-import { findPresentCeph } from '../discovery/node-selectors.ts';
+import { findPresentCeph } from '../discovery/nodes/node-selectors.ts';
 import { planReleaseSequence } from '../placement/release-sequence.ts';
 import { isEnforcedByDrain, runDrainGates, type WaitingDrainRun } from './drain-gates.ts';
 import type { ReleaseCheckName } from './explanations.ts';

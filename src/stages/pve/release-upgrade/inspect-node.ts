@@ -4,7 +4,7 @@ import { readPackageState } from '../../../clients/apt/package-state.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
 import { predictedInterfaceNamesQuery } from '../../../clients/linux/network.ts';
-import { unitStateQuery, type SystemdUnitState } from '../../../clients/linux/systemd.ts';
+import { unitStateQuery, type SystemdUnitState } from '../../../clients/linux/systemd/systemd.ts';
 import type { HostFacts, KernelFacts, RepositoryFacts } from '../../../model/cluster/node.ts';
 import type { PackageSet } from '../../../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

@@ -3,7 +3,7 @@
  * Mirrors, options, passwords and comments therefore stay as they are, and are never part of a printed command.
  */
 import type { RepositoryFacts } from '../../../model/cluster/node.ts';
-import { isThirdPartyRepository } from '../../../model/cluster/repository-origin.ts';
+import { isThirdPartyRepository } from '../../../model/packages/repository-origin.ts';
 import { normalizeAptUri, parseAptSourceEntries, type AptSourceEntry, type AptSourceFile } from '../clients/release-upgrade/apt-sources.ts';
 import { newRelease, oldRelease } from '../../../model/cluster/supported-upgrade.ts';
 

@@ -11,7 +11,7 @@ import type { NodeReleaseFacts } from './inspect-node.ts';
 import { isBeforeUpgrade } from './phase.ts';
 import { newRelease, oldRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { formatSedExpression, type TranslatedSourceFile } from './source-translation.ts';
-import type { SystemdUnitState } from '../../../clients/linux/systemd.ts';
+import type { SystemdUnitState } from '../../../clients/linux/systemd/systemd.ts';
 
 export interface ReleaseStep {
   /** The node or guest on which the administrator types the command, as root. */

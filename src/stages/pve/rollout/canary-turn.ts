@@ -16,7 +16,7 @@ import { isBlockingFinding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { describeMissingCanary, filterCanariesOfKind } from '../checks/guests/canaries.ts';
 import { buildCanaryStep, listPendingTurns, planCanarySteps, withCanarySteps } from '../plan/canaries.ts';
-import { isCanaryAccepted } from '../steps/canary-pauses.ts';
+import { isCanaryAccepted } from '../steps/verify/canary-pauses.ts';
 
 /**
  * Adds the canaries to a node's fresh plan. A canary in the run's plan stays, because a drain before a pause may have moved it.

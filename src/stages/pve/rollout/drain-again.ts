@@ -2,7 +2,7 @@
  * Drains a node again when a run resumes before the node's upgrade or reboot. Guests may have been started on the node in the meantime, by
  * an administrator or at boot after a power failure. A pause also removes the node's reboot alert timers, which must be set again.
  */
-import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { upgradeUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type Step, type StepKind } from '../../../model/plan/step.ts';
 import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
@@ -14,7 +14,7 @@ import {
 } from '../plan/guest-shutdown.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { waitForIdleHaManager, freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodesOnline } from '../steps/wait-for-checks.ts';
-import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph-start-osds.ts';
+import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph/ceph-start-osds.ts';
 import { recordPartialUpgrade } from './admit-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';

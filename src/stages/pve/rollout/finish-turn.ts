@@ -1,5 +1,5 @@
 /** Finishes the turn of an upgraded node: reboots it if that is due, verifies it, and brings its guests back. */
-import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
 import { listRejectedInstallNotes } from '../../../engine/turns/remaining-work.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet, getPackageSpec } from '../../../model/packages/package-set.ts';
@@ -28,11 +28,11 @@ import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { createNextWindowPause } from '../../../engine/maintenance-windows/time-left.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { assertHaReturnMayBegin } from '../steps/return-permission.ts';
+import { assertHaReturnMayBegin } from '../steps/return/return-permission.ts';
 import { assertKernelRolledBack } from '../steps/rollback.ts';
 import type { RunEvent } from '../../../model/run/event.ts';
-import { recordEndOfKernelTrial, recordNewKernel } from '../steps/kernel-records.ts';
-import { forgetFailedReturn } from '../steps/return-records.ts';
+import { recordEndOfKernelTrial, recordNewKernel } from '../steps/verify/kernel-records.ts';
+import { forgetFailedReturn } from '../steps/return/return-records.ts';
 import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { yieldRebootToBackupJobs } from './backup-jobs.ts';
 import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } from '../migration/failed-replication.ts';

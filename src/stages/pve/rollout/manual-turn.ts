@@ -10,11 +10,11 @@ import { findUnverifiedDrainedNode } from '../../../engine/journal/drained-node.
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
-import { buildNodeHealthBaseline, listNodeOsds } from '../discovery/node-selectors.ts';
+import { buildNodeHealthBaseline, listNodeOsds } from '../discovery/nodes/node-selectors.ts';
 import { assertHaFailbackAllowed } from '../migration/release-boundary.ts';
 import { syncReplicasBeforeDrain } from '../migration/replica-sync.ts';
 import { planStepsAfterManualMaintenance, planStepsUpToManualMaintenance } from '../plan/node-steps.ts';
-import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
+import { assertOsdsSafeToStop } from '../steps/ceph/ceph-noout.ts';
 import { admitNodePlan } from './admit-turn.ts';
 import { buildManualNodePlan } from '../plan/plan.ts';
 import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';

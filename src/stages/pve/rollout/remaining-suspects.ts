@@ -7,14 +7,14 @@ import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gates/canaries/canaries.ts';
 import { formatKernelRollbackAdvice } from '../../../gates/kernels/failed-kernels.ts';
 import { clearGuestFailures, isKernelRunning, listFailedReturns } from '../../../gates/canaries/guest-failures.ts';
-import type { FailedGuest } from '../../../model/cluster/canary-record.ts';
-import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
+import type { FailedGuest } from '../../../model/kernels/canary-record.ts';
+import { listKernelRecords } from '../../../model/kernels/update-trials.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatList } from '../../../model/text/format.ts';
-import { isGuestUp } from '../discovery/live-guests.ts';
-import { changeUpdateTrials, readUpdateTrials } from '../discovery/update-trials.ts';
-import { readRemainingSuspects } from '../steps/return-records.ts';
+import { isGuestUp } from '../discovery/guests/live-guests.ts';
+import { changeUpdateTrials, readUpdateTrials } from '../discovery/kernels/update-trials.ts';
+import { readRemainingSuspects } from '../steps/return/return-records.ts';
 
 /** A guest that the rollback has just started needs time to boot. */
 const bootTimeoutMs = 2 * 60_000;

@@ -6,8 +6,8 @@ import { assessRepair } from '../../../gates/rollback/repair.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRollbackCommand } from '../../../model/run/rollback.ts';
-import { listNodeOsds } from '../discovery/node-selectors.ts';
-import { assertOsdsSafeToStop } from '../steps/ceph-noout.ts';
+import { listNodeOsds } from '../discovery/nodes/node-selectors.ts';
+import { assertOsdsSafeToStop } from '../steps/ceph/ceph-noout.ts';
 import {
   freshClusterStateMaxAgeMs,
   isKernelRollbackPrepared,

@@ -11,20 +11,20 @@ import { listGuestsDisruptedByStep, listRestartedGuests } from '../../../gates/d
 import { carryBaseline } from '../../../gates/node-health/carried-baseline.ts';
 import { isKernelAwaited, judgeNodeByRecord, keepOpenAreas, withoutKernelErrors } from '../../../gates/node-health/watched-nodes.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listKernelRecords } from '../../../model/cluster/update-trials.ts';
+import { listKernelRecords } from '../../../model/kernels/update-trials.ts';
 import { isKnownToBeRunning } from '../../../model/guests/guest.ts';
 import type { NodeHealthBaseline, Step } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 import { arpTableQuery, ipv6NeighboursQuery } from '../clients/neighbours.ts';
-import { buildNodeHealthBaseline } from '../discovery/node-selectors.ts';
+import { buildNodeHealthBaseline } from '../discovery/nodes/node-selectors.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 import type { NodeHealthVerdict } from '../../../model/cluster/node-health.ts';
 import { emptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { findNewKernel } from '../plan/reboot-reasons.ts';
 import { countLeadNodeFaults } from '../../../gates/node-health/open-damage.ts';
-import { locateShareServers } from '../discovery/share-servers.ts';
+import { locateShareServers } from '../discovery/storage/share-servers.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 

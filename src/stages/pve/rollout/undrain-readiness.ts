@@ -2,7 +2,7 @@
 import { summarizeDpkgAudit } from '../../../clients/apt/dpkg.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { isSameBootIgnoringSoftReboots } from '../../../clients/linux/host.ts';
-import { isShuttingDownQuery } from '../../../clients/linux/systemd.ts';
+import { isShuttingDownQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { betweenMachines } from '../../../engine/requests/control-requests.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
@@ -14,7 +14,7 @@ import type { NodeHealthBaseline } from '../../../model/plan/step.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
-import { getHostFacts } from '../discovery/node-selectors.ts';
+import { getHostFacts } from '../discovery/nodes/node-selectors.ts';
 import { listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';

@@ -16,7 +16,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { toNodeLimitEvent } from '../../../engine/context/node-limits.ts';
 import { PauseError, toPauseReason } from '../../../model/run/pause.ts';
-import { formatNodeRetryOption } from '../../../model/run/run-schedule.ts';
+import { formatNodeRetryOption } from '../../../model/schedules/run-schedule.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
 
 /**

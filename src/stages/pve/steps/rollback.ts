@@ -1,6 +1,6 @@
 /** Implements the steps that reject a bad version, pin the previous kernel, and lift that pin again. */
 import { runQueries, runQuery } from '../../../clients/core/query.ts';
-import { bootLoaderQuery, kernelPinsQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
+import { bootLoaderQuery, kernelPinsQuery, type KernelPins } from '../../../clients/linux/kernel/kernel.ts';
 import { addRejections, readRejections, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
@@ -26,9 +26,9 @@ import {
   setRollbackPin,
 } from '../clients/boot/rollback-pin.ts';
 import { readPinDuringTrial } from '../clients/boot/trial-pin.ts';
-import { getHostFacts } from '../discovery/node-selectors.ts';
+import { getHostFacts } from '../discovery/nodes/node-selectors.ts';
 import { findKernelReplacingPin } from '../plan/kernel-pin.ts';
-import { findActiveKernelTrialBoot } from './kernel-trial.ts';
+import { findActiveKernelTrialBoot } from './reboot/kernel-trial.ts';
 import { waitForNodeFacts } from './wait-for-checks.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../../model/run/rollback.ts';
 

@@ -18,14 +18,24 @@ import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
 import { hideFollowOnFindings } from '../checks/follow-on-findings.ts';
 import { runPreflightChecks } from '../checks/preflight.ts';
 import { deferRebootBlockers } from '../checks/rollback-checks.ts';
-import { updateHaSettleProgress, findUnsettledHaState, type HaSettleProgress, type UnsettledHaState } from '../discovery/ha-settled.ts';
+import {
+  updateHaSettleProgress,
+  findUnsettledHaState,
+  type HaSettleProgress,
+  type UnsettledHaState,
+} from '../discovery/guests/ha-settled.ts';
 import { readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
 import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { assertWindowOpen } from '../../../engine/maintenance-windows/time-left.ts';
-import { findKernelFaultPause, findWorsenedNodePause, listWorsenedNodeFindings, readStoragesOfPatchedNodes } from './patched-nodes.ts';
+import {
+  findKernelFaultPause,
+  findWorsenedNodePause,
+  listWorsenedNodeFindings,
+  readStoragesOfPatchedNodes,
+} from './verify/patched-nodes.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
 import { createBlockedPause, getAdviceWhileWaiting } from './blocked-pause.ts';

@@ -6,7 +6,7 @@ import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint, restartDe
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import { listDownstreamDevices, isSameFirmwareVersion, type NetworkDevice } from '../../../model/network/network-device.ts';
-import { formatScheduleOption } from '../../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { unknownValue } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runQuery } from '../../../../src/clients/core/query.ts';
-import { proxrollUnitsQuery } from '../../../../src/clients/linux/systemd.ts';
-import { guestOperationUnitName } from '../../../../src/clients/linux/unit-names.ts';
+import { proxrollUnitsQuery } from '../../../../src/clients/linux/systemd/systemd.ts';
+import { guestOperationUnitName } from '../../../../src/clients/linux/systemd/unit-names.ts';
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import { startSystemdJob } from '../../../../src/stages/debian/systemd-job.ts';

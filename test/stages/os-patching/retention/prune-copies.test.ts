@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sendControlRequest } from '../../../../src/engine/requests/control-requests.ts';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
-import type { HealthProblem } from '../../../../src/model/run/health.ts';
+import type { HealthProblem } from '../../../../src/model/health/health.ts';
 import { pruneCopiesAfterRun, pruneCopies } from '../../../../src/stages/os-patching/retention/prune-copies.ts';
 import { BackupTurn, buildTurnEvents, hourMs, title, type TurnSpec, currentRun } from '../backup/backup-turn.ts';
 import { readMachineRecords } from '../../../../src/engine/records/record-store.ts';

@@ -5,14 +5,14 @@ import type { HostShell } from '../../../../src/clients/core/command.ts';
 import { parseQueryCommandResult, type Query } from '../../../../src/clients/core/query.ts';
 import { activeMountsQuery, autofsMapQuery, fstabMountsQuery, mountUnitQuery } from '../../../../src/stages/pve/clients/mounts.ts';
 import { corosyncNetworkQuery } from '../../../../src/clients/proxmox/cluster/corosync-config.ts';
-import type { FirstHop, RouteDestination } from '../../../../src/model/cluster/routes.ts';
+import type { FirstHop, RouteDestination } from '../../../../src/model/network/routes.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import type { ShellCommand } from '../../../../src/ports/shell.ts';
 import { thinPoolUsageQuery } from '../../../../src/clients/linux/thin-pool.ts';
 import { kernelRouteQuery } from '../../../../src/stages/pve/clients/routes.ts';
-import { readNetworkShares } from '../../../../src/stages/pve/discovery/path-mounts.ts';
-import { buildRouteFacts, type ObservedRoute } from '../../../../src/stages/pve/discovery/routes.ts';
-import { findShareServer, resolveShares } from '../../../../src/stages/pve/discovery/share-resolution.ts';
+import { readNetworkShares } from '../../../../src/stages/pve/discovery/storage/path-mounts.ts';
+import { buildRouteFacts, type ObservedRoute } from '../../../../src/stages/pve/discovery/network/routes.ts';
+import { findShareServer, resolveShares } from '../../../../src/stages/pve/discovery/storage/share-resolution.ts';
 import { assertProperty } from '../../../support/property.ts';
 import { readRecording, toCommandResult } from '../../../support/recorded.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
-import { buildDrainSituation, drainStep, failed, on, operation, stopped } from './drain-table.ts';
+import { buildDrainSituation, drainStep, failed, on, operation, stopped } from './drain/drain-table.ts';
 
 for (const request of ['nothing', 'pause'] as const)
   test(`a drain stops starting a guest after 20 failures, and names it (request: ${request})`, () => {

@@ -4,7 +4,7 @@ import { PauseError } from '../../../../src/model/run/pause.ts';
 import { listHeldConsumers, stopBootedConsumers } from '../../../../src/stages/pve/guest-decisions/consumer-hold.ts';
 import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
 import { volume } from '../../../builders/cluster.ts';
-import { drainStep } from './drain-table.ts';
+import { drainStep } from './drain/drain-table.ts';
 import {
   changed,
   down,

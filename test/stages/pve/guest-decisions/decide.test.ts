@@ -1,6 +1,6 @@
 import type { MoveGuestsBackStep } from '../../../../src/model/plan/step.ts';
 import { decideGuestActions } from '../../../../src/stages/pve/guest-decisions/decide.ts';
-import { change, neverAsked, operation, testDecisions } from './drain-table.ts';
+import { change, neverAsked, operation, testDecisions } from './drain/drain-table.ts';
 
 const guest = { node: 'pve1', vmid: 101, kind: 'qemu', title: 'vm 101' } as const;
 const step = { id: 'pve/pve1/return', node: 'pve1', kind: 'return' } as MoveGuestsBackStep;

@@ -24,7 +24,7 @@ import {
   testDecisions,
   underHa,
   type Given,
-} from './drain-table.ts';
+} from './drain/drain-table.ts';
 
 const inError = { ha: { requested: 'started', crmState: 'error' } };
 const down = { ...underHa, ...stopped };

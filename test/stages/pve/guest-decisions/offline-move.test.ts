@@ -11,7 +11,7 @@ import {
   hasFailedOnTarget,
 } from '../../../../src/stages/pve/guest-decisions/offline-move.ts';
 import { node } from '../../../builders/cluster.ts';
-import { buildDrainSituation, change, failed, on, operation, reports, stopped, testDecisions, type Given } from './drain-table.ts';
+import { buildDrainSituation, change, failed, on, operation, reports, stopped, testDecisions, type Given } from './drain/drain-table.ts';
 
 /** Builds moves from descriptions such as `halt pve2` or `offline-migration pve2 pve3`, each with its result. */
 function moves(...operations: readonly (readonly [words: string, end: 'arrived' | 'stayed' | 'never-ran'])[]): readonly GuestMove[] {

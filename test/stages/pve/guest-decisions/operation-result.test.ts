@@ -2,7 +2,7 @@ import type { GuestStatusOnNode } from '../../../../src/clients/proxmox/guests/q
 import type { RunEventPayload } from '../../../../src/model/run/event.ts';
 import { gib } from '../../../../src/model/text/format.ts';
 import type { SystemdJobState } from '../../../../src/stages/debian/systemd-job.ts';
-import type { NodeBootState } from '../../../../src/stages/pve/discovery/live-guests.ts';
+import type { NodeBootState } from '../../../../src/stages/pve/discovery/guests/live-guests.ts';
 import { decideOperationResult } from '../../../../src/stages/pve/guest-decisions/operation-result.ts';
 import type { ObservedOperation } from '../../../../src/stages/pve/guest-decisions/situation.ts';
 import assert from 'node:assert/strict';
@@ -19,7 +19,7 @@ import {
   withLocalDisks,
   type Given,
   type Row,
-} from './drain-table.ts';
+} from './drain/drain-table.ts';
 import { minuteMs, type PastEvent } from './situations.ts';
 
 function testResults(rows: readonly Row[]): void {

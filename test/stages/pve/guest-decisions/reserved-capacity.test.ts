@@ -26,7 +26,7 @@ import {
   withMemory,
   withOlderQemu,
   type Given,
-} from './drain-table.ts';
+} from './drain/drain-table.ts';
 
 const small = guest(111, { node: 'pve1' });
 const plan = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NetworkShare } from '../../../../src/model/cluster/mounts.ts';
+import type { NetworkShare } from '../../../../src/model/storage/mounts.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import type { GuestOperation } from '../../../../src/model/run/event.ts';

@@ -7,7 +7,7 @@ import {
   moveNameServerBeforeHaMaintenance,
   moveStorageServersBeforeHaMaintenance,
 } from '../../../../src/stages/pve/migration/ha-servers.ts';
-import { haMaintenanceOnHandler } from '../../../../src/stages/pve/steps/ha-maintenance.ts';
+import { haMaintenanceOnHandler } from '../../../../src/stages/pve/steps/ha/ha-maintenance.ts';
 import { EngineHarness, runInlineScenario } from '../../../engine/harness.ts';
 import { buildTestNodePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { executeStep } from '../../../../src/engine/steps/execute-step.ts';

@@ -1,9 +1,9 @@
 /** A VM that is restarted on a patched node needs its QEMU, although all nodes had the same one when the run began. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drainHandler } from '../../../../src/stages/pve/steps/drain.ts';
-import { haMaintenanceOnHandler } from '../../../../src/stages/pve/steps/ha-maintenance.ts';
-import { returnGuestsHandler } from '../../../../src/stages/pve/steps/return-guests.ts';
+import { drainHandler } from '../../../../src/stages/pve/steps/drain/drain.ts';
+import { haMaintenanceOnHandler } from '../../../../src/stages/pve/steps/ha/ha-maintenance.ts';
+import { returnGuestsHandler } from '../../../../src/stages/pve/steps/return/return-guests.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 
 const drain = { id: 'pve/pve3/drain', kind: 'drain', node: 'pve3', why: '' } as const;

@@ -1,5 +1,5 @@
 /** Patches Alpine Linux. */
-import { runningKernelQuery } from '../../../../clients/linux/kernel.ts';
+import { runningKernelQuery } from '../../../../clients/linux/kernel/kernel.ts';
 import { runQueries } from '../../../../clients/core/query.ts';
 import { knownValue, mapQueryResult } from '../../../../model/query-result.ts';
 import type { PackageManagerDriver } from '../driver.ts';

@@ -2,7 +2,7 @@
 import { distUpgradeArgv } from '../../../../clients/apt/apt-get.ts';
 import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, installedPackagesQuery, dpkgAuditQuery } from '../../../../clients/apt/dpkg.ts';
 import { runQuery, runQueries } from '../../../../clients/core/query.ts';
-import { downloadUnitName } from '../../../../clients/linux/unit-names.ts';
+import { downloadUnitName } from '../../../../clients/linux/systemd/unit-names.ts';
 import { getGuestCleanUpMode } from '../../../../config/machine-settings.ts';
 import { stripArchitecture, emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { PauseError, type PauseCode } from '../../../../model/run/pause.ts';

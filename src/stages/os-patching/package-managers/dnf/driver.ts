@@ -1,6 +1,6 @@
 /** Patches Fedora and its relatives. */
 import { hostTimeQuery, uptimeQuery } from '../../../../clients/linux/host.ts';
-import { runningKernelQuery } from '../../../../clients/linux/kernel.ts';
+import { runningKernelQuery } from '../../../../clients/linux/kernel/kernel.ts';
 import { runQueries, tryQuery } from '../../../../clients/core/query.ts';
 import type { PackageChange, PackageSet } from '../../../../model/packages/package-set.ts';
 import { combineQueryResults, mapQueryResult } from '../../../../model/query-result.ts';

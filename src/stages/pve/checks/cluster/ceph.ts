@@ -10,7 +10,7 @@ import type { NodeFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestConfig } from '../../../../model/guests/guest.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
 import { listNooutTargets } from '../../../../model/run/temporary-change.ts';
-import { findPresentCeph, listActiveGuests } from '../../discovery/node-selectors.ts';
+import { findPresentCeph, listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import type { PreflightCheck, PreflightContext } from '../check-context.ts';
 import { findManualNode, getPurpose } from '../../../../model/run/run-spec.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../../model/run/orphaned-drain.ts';
 import type { PauseReason } from '../../../../model/run/pause.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../model/run/temporary-change.ts';
-import { findPresentCeph, listNodeOsds } from '../../discovery/node-selectors.ts';
+import { findPresentCeph, listNodeOsds } from '../../discovery/nodes/node-selectors.ts';
 
 /** Returns why `undrain` must not release the node. */
 export function findOrphanedDrainObstacle(

@@ -16,7 +16,7 @@ import {
 } from '../../../../gates/storage/unidentified-storages.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
 import { formatSuggestedFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
-import { listGuestPathMounts } from '../../../../model/cluster/mounts.ts';
+import { listGuestPathMounts } from '../../../../model/storage/mounts.ts';
 import { formatGuestTitle, isKnownToBeRunning, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';

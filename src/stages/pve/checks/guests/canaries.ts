@@ -12,7 +12,7 @@ import {
 } from '../../../../gates/canaries/canaries.ts';
 import { decideTrialState, filterUpdatesToTry, listUpdates } from '../../../../gates/canaries/canary-results.ts';
 import { listFailuresAgainst } from '../../../../gates/canaries/guest-failures.ts';
-import type { CanaryFailure } from '../../../../model/cluster/canary-record.ts';
+import type { CanaryFailure } from '../../../../model/kernels/canary-record.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { guestToMachineIdentity, listGuestsUsingMachineStorage } from '../../../../gates/disruption/dependencies.ts';
 import {

@@ -2,7 +2,7 @@
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { placeGuests, type GuestPlacementResult } from '../../placement/targets.ts';
 import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
-import { listActiveGuests } from '../../discovery/node-selectors.ts';
+import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
 import { isGuestInDrainScope } from '../../../../model/plan/drain-scope.ts';
 

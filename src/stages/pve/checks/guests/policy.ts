@@ -16,7 +16,7 @@ import {
 } from '../../../../model/guests/evacuation-method.ts';
 import { guestToMachineIdentity, listStoragesProvidedByMachine, providesQuorumVote } from '../../../../gates/disruption/dependencies.ts';
 import { isClusterRouter } from '../../../../gates/disruption/routers.ts';
-import { listActiveGuests } from '../../discovery/node-selectors.ts';
+import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {

@@ -3,7 +3,7 @@
  * starting.
  */
 import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
-import { findFileSystemForPath } from '../../../../model/cluster/file-systems.ts';
+import { findFileSystemForPath } from '../../../../model/storage/file-systems.ts';
 import type { BootPartitionSpace } from '../../../../model/cluster/node.ts';
 import { aptCachePath } from '../../../../model/packages/archive-retention.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';

@@ -6,7 +6,7 @@ import {
   listSuspectKernels,
 } from '../../../../gates/kernels/failed-kernels.ts';
 import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
-import { noUpdateTrials, updateTrialsPath } from '../../../../model/cluster/update-trials.ts';
+import { noUpdateTrials, updateTrialsPath } from '../../../../model/kernels/update-trials.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { formatWithholding } from '../../../../model/packages/rejection-text.ts';
 import { findRejection, getKernelRejectionTarget } from '../../../../model/packages/rejection.ts';

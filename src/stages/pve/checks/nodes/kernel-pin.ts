@@ -1,5 +1,5 @@
 /** Reports nodes that a pin keeps on an old kernel. */
-import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../../../../model/cluster/kernel-pin.ts';
+import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../../../../model/kernels/kernel-pin.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { listKernelReleases } from '../../plan/reboot-reasons.ts';

@@ -6,12 +6,12 @@ import {
   findNewestProxmoxKernel,
   listPendingKernels,
   type LeadNodeTrial,
-} from '../../../../model/cluster/kernel-waits.ts';
+} from '../../../../model/kernels/kernel-waits.ts';
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../../../model/packages/rejection-text.ts';
-import { formatScheduleOption } from '../../../../model/run/run-schedule.ts';
+import { formatScheduleOption } from '../../../../model/schedules/run-schedule.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatDays, formatShortList, pluralize } from '../../../../model/text/format.ts';
 import type { FindingWithoutCheckName, PreflightCheck } from '../check-context.ts';
@@ -19,7 +19,7 @@ import { isNodeExcluded, isNodeNeverRebooted, locateNodeSetting } from '../../..
 import { getAcceptanceId } from '../../../../gates/admission/acceptance.ts';
 import { formatKernelRollbackAdvice, getSuspectKernelKey, listSuspectKernels } from '../../../../gates/kernels/failed-kernels.ts';
 import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
-import { listKernelRecords } from '../../../../model/cluster/update-trials.ts';
+import { listKernelRecords } from '../../../../model/kernels/update-trials.ts';
 
 export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scope }) =>
   hosts.flatMap(({ node, facts }): readonly FindingWithoutCheckName[] => {

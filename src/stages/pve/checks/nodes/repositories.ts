@@ -10,7 +10,7 @@ import {
   type PreflightCheckFindings,
 } from '../check-context.ts';
 import { isNodeExcluded } from '../../../../config/node-settings.ts';
-import { isOfficial, isProxmoxVeRepository, isThirdPartyRepository } from '../../../../model/cluster/repository-origin.ts';
+import { isOfficial, isProxmoxVeRepository, isThirdPartyRepository } from '../../../../model/packages/repository-origin.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
 /** These suite names switch to the next Debian release when it is published. The Release file gives their current codename. */

@@ -3,7 +3,7 @@ import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { getStorageIdFromPath, listRequiredHostPaths } from '../../../../model/guests/host-paths.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
-import { listActiveGuests } from '../../discovery/node-selectors.ts';
+import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
 

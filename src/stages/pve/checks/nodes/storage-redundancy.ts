@@ -11,7 +11,7 @@ import {
   type RedundancySystem,
   type RedundantStorageFacts,
   type RedundantVolume,
-} from '../../../../model/cluster/storage-redundancy.ts';
+} from '../../../../model/storage/storage-redundancy.ts';
 import { buildReadFailureFinding, type FindingWithoutCheckName, type PreflightCheck } from '../check-context.ts';
 
 /** Reports redundancy problems in DRBD, multipath and GlusterFS. A problem blocks the run only if the node will be drained or rebooted. */

@@ -1,6 +1,6 @@
 /** Checks that storages are available and ZFS pools are healthy. */
 import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
-import { mayStorageDependOnStoppedGuest } from '../../discovery/node-selectors.ts';
+import { mayStorageDependOnStoppedGuest } from '../../discovery/nodes/node-selectors.ts';
 import {
   buildReadFailureFinding,
   type PreflightCheck,

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { commandTimeoutsMs, readOnlyCommand, type HostShell } from '../../../../clients/core/command.ts';
 import { jsonQuery, parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
 import { nonEmptyLines, rawQuery, runQueries, textQuery, type Query } from '../../../../clients/core/query.ts';
-import type { BootHistory, JournaledBoot } from '../../../../model/cluster/boot-history.ts';
+import type { BootHistory, JournaledBoot } from '../../../../model/kernels/boot-history.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { combineQueryResults, mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
 import type { ShellCommand } from '../../../../ports/shell.ts';

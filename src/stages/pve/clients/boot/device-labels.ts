@@ -2,7 +2,7 @@
  * Labels the kernel's faults that concern a device which the host can do without. Names such as `sdb` and `dm-7` mean something only during
  * one boot, so the label becomes part of the message before that is compared or stored.
  */
-import { isKernelFault } from '../../../../model/cluster/kernel-faults.ts';
+import { isKernelFault } from '../../../../model/kernels/kernel-faults.ts';
 
 export type DeviceRole = 'radio' | 'graphics' | 'removable disk' | 'guest volume' | 'host';
 

@@ -1,7 +1,7 @@
 /** Reads the kernel's errors, and the faults that it logs as warnings. Sources: `man journalctl` and `man dmesg`. */
 import { findFaultyDevice } from './device-labels.ts';
-import { faultAtWarningPattern } from '../../../../model/cluster/kernel-faults.ts';
-import { maskKernelMessage } from '../../../../model/cluster/kernel-messages.ts';
+import { faultAtWarningPattern } from '../../../../model/kernels/kernel-faults.ts';
+import { maskKernelMessage } from '../../../../model/kernels/kernel-messages.ts';
 import { redactLikelySecrets } from '../../../../model/text/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { nonEmptyLines, rawQuery, textQuery, type Query } from '../../../../clients/core/query.ts';

@@ -12,7 +12,7 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../../../clients/core/command.ts';
-import { grubEnvVariableQuery } from '../../../../clients/linux/grub-default.ts';
+import { grubEnvVariableQuery } from '../../../../clients/linux/kernel/grub-default.ts';
 import { getBootLoaderEfiVariablePath } from './boot-once.ts';
 import {
   rawQuery,

@@ -12,7 +12,7 @@ import {
   type HostShell,
 } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, isFileNotFound, rawQuery, runQueries, runQuery, type Query } from '../../../../clients/core/query.ts';
-import type { KernelPins } from '../../../../clients/linux/kernel.ts';
+import type { KernelPins } from '../../../../clients/linux/kernel/kernel.ts';
 import type { BootLoader, RollbackPin } from '../../../../model/cluster/node.ts';
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the facts that decide whether a node can use `systemctl soft-reboot`, which restarts user space and keeps the kernel running. */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
-import { parseUnitProperties } from '../../../../clients/linux/systemd.ts';
+import { parseUnitProperties } from '../../../../clients/linux/systemd/systemd.ts';
 import {
   rawQuery,
   nonEmptyLines,
@@ -10,7 +10,7 @@ import {
   createUnparsableOutputError,
   type Query,
 } from '../../../../clients/core/query.ts';
-import type { BlockDevice } from '../../../../model/cluster/boot.ts';
+import type { BlockDevice } from '../../../../model/kernels/boot.ts';
 
 const watchdogPath = '/sys/class/watchdog/watchdog0';
 

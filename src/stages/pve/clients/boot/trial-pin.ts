@@ -10,7 +10,7 @@ import {
   type HostShell,
 } from '../../../../clients/core/command.ts';
 import { runQuery } from '../../../../clients/core/query.ts';
-import { kernelPinsQuery, kernelPinTimeQuery } from '../../../../clients/linux/kernel.ts';
+import { kernelPinsQuery, kernelPinTimeQuery } from '../../../../clients/linux/kernel/kernel.ts';
 
 export type PinDuringTrial = { readonly owner: 'nobody' | 'trial' } | { readonly owner: 'administrator'; readonly kernel: string };
 

@@ -1,7 +1,7 @@
 /** Reads the state of DRBD 8.4 and DRBD 9, which LINSTOR uses. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
-import type { RedundantVolume, VolumeMember } from '../../../../model/cluster/storage-redundancy.ts';
+import type { RedundantVolume, VolumeMember } from '../../../../model/storage/storage-redundancy.ts';
 
 /** The `key:value` fields of one node of a resource. A key occurs once for each of the resource's volumes. */
 interface DrbdNode {

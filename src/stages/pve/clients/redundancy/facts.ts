@@ -6,7 +6,7 @@ import {
   type RedundancySystem,
   type RedundantStorageFacts,
   type RedundantVolume,
-} from '../../../../model/cluster/storage-redundancy.ts';
+} from '../../../../model/storage/storage-redundancy.ts';
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 import { drbdResourcesQuery } from './drbd.ts';
 import { glusterBricksQuery, glusterVolumesQuery } from './glusterfs.ts';

@@ -1,7 +1,7 @@
 /** Reads the volumes of a GlusterFS server and the self-heal state of their bricks. */
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, textQuery, type Query } from '../../../../clients/core/query.ts';
-import type { VolumeMember } from '../../../../model/cluster/storage-redundancy.ts';
+import type { VolumeMember } from '../../../../model/storage/storage-redundancy.ts';
 
 export interface GlusterVolume {
   readonly name: string;

@@ -1,7 +1,7 @@
 /** Reads the paths of device-mapper multipath devices. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
-import type { RedundantVolume, VolumeMember } from '../../../../model/cluster/storage-redundancy.ts';
+import type { RedundantVolume, VolumeMember } from '../../../../model/storage/storage-redundancy.ts';
 
 /**
  * Lists the multipath devices with their paths. The columns are the WWID, the device's alias, the path, its state in the kernel, and the

@@ -1,7 +1,7 @@
 /** Reads the paths of NVMe over Fabrics. The kernel joins them by itself, so they have no device-mapper device. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, nonEmptyLines, rawQuery, type Query } from '../../../../clients/core/query.ts';
-import type { RedundantVolume, VolumeMember } from '../../../../model/cluster/storage-redundancy.ts';
+import type { RedundantVolume, VolumeMember } from '../../../../model/storage/storage-redundancy.ts';
 import { compareNamesNaturally } from '../../../../model/text/compare-names.ts';
 
 /** The folder has a subfolder for each controller that is connected over TCP, RDMA or Fibre Channel. Local disks are not in it. */

@@ -1,6 +1,6 @@
 import type { ClusterState } from '../../../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts } from '../../../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { clusterState, config, emptyPackageSet, node } from '../../../../builders/cluster.ts';
 import { beforeNodeScope, kernelPending, type CheckInput } from '../check-table.ts';

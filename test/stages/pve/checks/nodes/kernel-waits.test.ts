@@ -1,5 +1,5 @@
 import type { ClusterState } from '../../../../../src/model/cluster/cluster-state.ts';
-import type { LeadNodeTrial } from '../../../../../src/model/cluster/kernel-waits.ts';
+import type { LeadNodeTrial } from '../../../../../src/model/kernels/kernel-waits.ts';
 import type { HostFacts } from '../../../../../src/model/cluster/node.ts';
 import type { GuestFacts } from '../../../../../src/model/guests/guest.ts';
 import type { PackageSet } from '../../../../../src/model/packages/package-set.ts';

@@ -1,5 +1,5 @@
 import type { NodeFacts } from '../../../../../src/model/cluster/node.ts';
-import type { KernelRecord } from '../../../../../src/model/cluster/update-trials.ts';
+import type { KernelRecord } from '../../../../../src/model/kernels/update-trials.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../../../builders/cluster.ts';
 import { beforeNodeScope, type CheckInput } from '../check-table.ts';

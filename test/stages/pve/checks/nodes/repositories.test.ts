@@ -6,7 +6,7 @@ import { testFindings } from '../finding-table.ts';
 import { groupSimilarFindings } from '../../../../../src/report/plan/findings.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isProxmoxVeRepository, isThirdPartyRepository } from '../../../../../src/model/cluster/repository-origin.ts';
+import { isProxmoxVeRepository, isThirdPartyRepository } from '../../../../../src/model/packages/repository-origin.ts';
 
 const debian = (suite: string): RepositoryFacts => ({ uri: 'http://deb.debian.org/debian', suite, component: 'main' });
 const pve: RepositoryFacts = { uri: 'http://download.proxmox.com/debian/pve', suite: 'trixie', component: 'pve-no-subscription' };

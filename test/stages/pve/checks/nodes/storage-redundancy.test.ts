@@ -1,5 +1,5 @@
 import type { HostFacts } from '../../../../../src/model/cluster/node.ts';
-import type { RedundancySystem, VolumeMember } from '../../../../../src/model/cluster/storage-redundancy.ts';
+import type { RedundancySystem, VolumeMember } from '../../../../../src/model/storage/storage-redundancy.ts';
 import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
 import { packageSet } from '../../../../builders/cluster.ts';
 import { clusterWithNodeFacts } from '../check-table.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { maskKernelMessage } from '../../../../../src/model/cluster/kernel-messages.ts';
+import { maskKernelMessage } from '../../../../../src/model/kernels/kernel-messages.ts';
 import {
   dmesgErrorsQuery,
   dmesgWarningsQuery,
@@ -8,7 +8,7 @@ import {
   kernelWarningsQuery,
 } from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
 import { parsed } from '../../../../clients/command-results.ts';
-import { isKernelFault } from '../../../../../src/model/cluster/kernel-faults.ts';
+import { isKernelFault } from '../../../../../src/model/kernels/kernel-faults.ts';
 
 const output = 'nvme nvme0: I/O tag 12 (100c) QID 3 timeout\nnvme nvme0: I/O tag 400 (190a) QID 7 timeout\nACPI Error: AE_NOT_FOUND\n';
 

@@ -1,0 +1,91 @@
+/**
+ * Remembers the alarms about a run that its journal does not show: reminders of its pause, and errors of the service. The process that ends
+ * the run reads them, so that their receivers also learn of the end. It also stores the alerts, which outlast runs.
+ */
+import { z } from 'zod';
+import { readJsonFile } from '../../../engine/state-files/json-file.ts';
+import { notificationKinds, notificationSeverities, type Alarm } from '../../../model/notifications/message.ts';
+import type { StateStore } from '../../../ports/store.ts';
+import {
+  alertStateSchema,
+  compareAlerts,
+  listMachineAlerts,
+  type AlertChanges,
+  type AlertObservation,
+} from '../../../notifications/alerts.ts';
+import { readMachineRecords } from '../../../engine/records/record-store.ts';
+import { withStoreLock } from '../../../engine/locks/store-lock.ts';
+import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
+import type { Clock } from '../../../ports/clock.ts';
+
+export interface MachineConditions {
+  readonly problems: readonly MachineProblem[];
+  /** The guests whose last turn has ended with a rollback. */
+  readonly rolledBack: readonly string[];
+}
+
+/** No method rejects, because a notification must not make a run fail. */
+export interface AlarmLog {
+  add(run: string, alarm: Alarm): Promise<void>;
+  read(run: string): Promise<readonly Alarm[]>;
+  readMachines(): Promise<MachineConditions>;
+  /** Stores these alerts and those of the machines as known, and returns what has changed. If that fails, every alert is new. */
+  claimAlerts(observation: AlertObservation, clock: Clock): Promise<AlertChanges>;
+}
+
+const alarmsSchema = z.array(z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }));
+
+const alertsPath = 'alerts.json';
+
+function getPath(run: string): string {
+  return `runs/${run}/alarms.json`;
+}
+
+async function readMachineConditions(store: StateStore): Promise<MachineConditions> {
+  const records = await readMachineRecords(store);
+  return {
+    problems: listOpenProblems(records),
+    rolledBack: records.flatMap(({ title, lastTurn }) => (lastTurn?.result === 'rolled-back' ? title : [])),
+  };
+}
+
+export function createAlarmLog(store: StateStore, onError: (error: unknown) => void, readMachines = readMachineConditions): AlarmLog {
+  const read = async (run: string): Promise<readonly Alarm[]> => (await readJsonFile(store, getPath(run), alarmsSchema)) ?? [];
+  const add = async (run: string, { kind, severity }: Alarm): Promise<void> => {
+    const known = await read(run);
+    if (known.some((alarm) => alarm.kind === kind && alarm.severity === severity)) return;
+    await store.write(getPath(run), `${JSON.stringify([...known, { kind, severity }])}\n`);
+  };
+  return {
+    add: (run, alarm) => add(run, alarm).catch(onError),
+    read: (run) =>
+      read(run).catch((error: unknown) => {
+        onError(error);
+        return [];
+      }),
+    readMachines: () =>
+      readMachines(store).catch((error: unknown) => {
+        onError(error);
+        return { problems: [], rolledBack: [] };
+      }),
+    claimAlerts: async (observation, clock) => {
+      const { current, covers } = observation;
+      let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
+      const claim = async (): Promise<void> => {
+        const all = [...current, ...listMachineAlerts((await readMachines(store)).problems)];
+        changes = { ...changes, begun: all.filter(({ isUnwatched }) => isUnwatched !== true) };
+        const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
+        const { state, ...found } = compareAlerts(
+          before,
+          { ...observation, current: all, covers: (alert) => alert.source === 'machine' || covers(alert) },
+          clock.now(),
+        );
+        changes = found;
+        // Losing this write only repeats a message.
+        if (before.alerts.length + state.alerts.length > 0) await store.write(alertsPath, `${JSON.stringify(state)}\n`, 'passing');
+      };
+      await withStoreLock({ store, clock }, 'alerts', claim, () => undefined).catch(onError);
+      return changes;
+    },
+  };
+}

@@ -1,0 +1,285 @@
+/** Holds back the messages of scheduled work that would only repeat what the receivers know, and reports changes of open problems. */
+import { hasTurnFailed } from '../../../engine/outcome/outcome.ts';
+import type { RunState, StepState } from '../../../engine/journal/run-state.ts';
+import { hasUpdateCommandChangedNothing } from '../../../engine/turns/remaining-work.ts';
+import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
+import { isAnnouncedWithoutWork } from '../../../engine/schedules/advance-notice.ts';
+import type { NotificationMessage } from '../../../model/notifications/message.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { computePlanDigest } from '../../../model/plan/plan-facts.ts';
+import { isEmptyPlan, type Plan } from '../../../model/plan/plan.ts';
+import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
+import { defaultScheduleName, getScheduleName } from '../../../model/schedules/run-schedule.ts';
+import { addEndedAlerts, buildAlertNotifications, formatNews } from '../../../notifications/alert-messages.ts';
+import type { Alert, AlertChanges, AlertObservation } from '../../../notifications/alerts.ts';
+import type { UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
+import type { Clock } from '../../../ports/clock.ts';
+import type { AlarmLog, MachineConditions } from './alarm-log.ts';
+import { isWaitingWorkDone, listRemarks, waitingWorkTopic } from '../../../notifications/remarks.ts';
+import { listMachinesLackingApproval, listUpdatesLeftByApproval } from '../../../model/plan/left-by-approval.ts';
+import { formatHookRecordTitle } from '../../../model/hooks/hook.ts';
+import { findNodeLimit } from '../../../model/run/node-limit.ts';
+import type { StepKind, StepName } from '../../../model/plan/step.ts';
+
+type Messages = Promise<readonly NotificationMessage[]>;
+
+/** Each method returns the messages to send. From then on, the outbox sees to it that they arrive. */
+export interface NewsFilter {
+  filterNotice(message: NotificationMessage, run: UpcomingRun): Messages;
+  filterStart(message: NotificationMessage, plan: Plan): Messages;
+  /** @param keys - They identify the reasons why the timer has started no run. */
+  filterRefusal(message: NotificationMessage, source: 'start' | 'pause' | 'notice', keys: readonly string[]): Messages;
+  /** A retry that has changed nothing, and ends for the same cause as before, is no news. */
+  filterPostponement(message: NotificationMessage, state: RunState, delivery: 'due' | 'if-news'): Messages;
+  /** @param delivery - A result may be `sent` already, or be `due` even without news because somebody is waiting for it. */
+  filterResult(message: NotificationMessage, state: RunState, delivery: 'sent' | 'due' | 'if-news'): Messages;
+  listProblemMessages(origin: Pick<NotificationMessage, 'cluster' | 'host'>): Messages;
+}
+
+export interface NewsFilterOptions {
+  readonly alarms: AlarmLog;
+  readonly clock: Clock;
+  /** The names of all schedules, if the configuration has named ones. */
+  readonly schedules: readonly string[];
+  readonly runsMoreThanWeekly: (schedule: string) => boolean;
+  /** Returns true if the schedule's own settings ask for its notices. */
+  readonly asksForNotices: (schedule: string) => boolean;
+  readonly recheck: (alert: Alert, keys: readonly string[]) => Promise<Alert | undefined>;
+}
+
+/** A schedule that has not run for this long is announced, whatever its plan. */
+const recentRunMs = 6 * 86_400_000;
+
+export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly, asksForNotices, recheck }: NewsFilterOptions): NewsFilter {
+  const existing = schedules.length === 0 ? [defaultScheduleName] : schedules;
+  let isStartReported = false;
+  const compare = async (observation: AlertObservation): Promise<AlertChanges> => {
+    const covers = (alert: Alert): boolean =>
+      observation.covers(alert) || (alert.schedule !== undefined && !existing.includes(alert.schedule));
+    const changes = await alarms.claimAlerts({ ...observation, covers }, clock);
+    return { ...changes, reminders: await recheckReminders(changes.reminders, observation.current, recheck) };
+  };
+  const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, changes: AlertChanges) =>
+    buildAlertNotifications(origin, clock.now(), {
+      ...changes,
+      begun: changes.begun.filter(isOfMachine),
+      ended: changes.ended.filter(isOfMachine),
+    });
+  const filter = async (
+    message: NotificationMessage,
+    source: Alert['source'],
+    keys: readonly string[],
+    isDue = false,
+    named: readonly string[] = [],
+  ): Messages => {
+    const { schedule = defaultScheduleName } = message;
+    const covers = (alert: Alert): boolean => alert.source === source && alert.schedule === schedule;
+    const changes = await compare({ current: toAlerts(message, source, keys), covers, reminder: 'unreviewed' });
+    const begun = changes.begun.filter(
+      ({ subject, run, alarm }) => run !== message.run || alarm.severity === 'error' || !named.includes(subject),
+    );
+    return [
+      ...(isDue || changes.begun.some((alert) => alert.source === source) ? [message] : []),
+      ...describe(message, { ...changes, begun }),
+    ];
+  };
+  return {
+    filterRefusal: filter,
+    filterPostponement: (message, state, delivery) => {
+      const hasEffects = hasChangedMachine(state) || hasBrokenMachine(state) || state.temporaryChanges.length > 0;
+      // The message already lists the nodes that stay unpatched.
+      const nodes = state.plan?.nodePlans.map(({ node }) => node);
+      return filter(message, 'start', [`postponed/${state.postponed?.code}`], delivery === 'due' || hasEffects, nodes);
+    },
+    listProblemMessages: async (origin) => describe(origin, await compare({ current: [], covers: () => false, reminder: 'reviewed' })),
+    filterStart: async (message, plan) => {
+      isStartReported = !hasNoNewWork(plan, await alarms.readMachines());
+      return isStartReported ? [{ ...message, isRoutine: true }] : [];
+    },
+    filterNotice: async (message, { plan, findings, startsMs, earlier }) => {
+      if (isEmptyPlan(plan)) return filter({ ...message, hadEmptyPlan: true }, 'notice', listEmptyPlanKeys(plan, findings));
+      if (findings.some(isBlockingFinding)) return filter(message, 'notice', listBlockerKeys(findings));
+      if (message.code === 'approval') return filter(message, 'notice', [computePlanDigest(plan)]);
+      const schedule = getScheduleName(plan);
+      const hasRunRecently = earlier.some(
+        (run) => run.trigger === 'timer' && getScheduleName(run) === schedule && startsMs - run.beganAtMs < recentRunMs,
+      );
+      if (!hasRunRecently || message.severity !== 'info') return filter(message, 'notice', [], true);
+      const disruptsNode = plan.nodePlans.some(({ drained, rebootReasons }) => drained || rebootReasons.length > 0);
+      const isRoutine = runsMoreThanWeekly(schedule) && !disruptsNode && !asksForNotices(schedule);
+      return filter(isRoutine ? { ...message, isRoutine } : message, 'notice', [], !hasNoNewWork(plan, await alarms.readMachines()));
+    },
+    filterResult: async (message, state, delivery) => {
+      const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
+      const changes = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
+      // Its turns have left nothing, so the result of a run that has missed a start would otherwise read like an all-clear.
+      const addsProblems = state.hasMissedStart === true && delivery !== 'sent';
+      const isShown = ({ run, source }: Alert): boolean =>
+        source === 'result' || (run === state.run && (addsProblems || message.severity !== 'info'));
+      const others = { ...changes, begun: changes.begun.filter((alert) => !isShown(alert)) };
+      if (delivery === 'sent') return describe(message, others);
+      const shown = changes.begun.filter((alert) => isShown(alert) && !followsKnownProblem(alert, state));
+      const hasNewError = hasBrokenMachine(state) || shown.some((alert) => isOfMachine(alert) && alert.alarm.severity === 'error');
+      const isPlain = delivery === 'if-news' && !hasNewError && shown.length === 0;
+      if (isPlain && !isStartReported && !hasChangedMachine(state) && changes.ended.every(isOfMachine)) return describe(message, others);
+      const isFrequent = runsMoreThanWeekly(getScheduleName(state));
+      const isStillBlocked = state.nodeLimits !== undefined && !hasChangedMachine(state) && changes.ended.length === 0;
+      // The outcome of a run already begins with its failed machines.
+      const news = hasNewError ? undefined : formatNews(shown, changes.ended);
+      const added = addsProblems ? describe(message, { begun: shown, ended: [], unwatched: [], reminders: [] }) : [];
+      const result: NotificationMessage = {
+        ...message,
+        facts: [...added.flatMap(({ facts }) => facts), ...message.facts],
+        // A known problem is still listed, but alarms nobody again.
+        severity: hasNewError ? message.severity : shown.length > 0 ? 'warning' : 'info',
+        ...(news === undefined ? {} : { news: isFrequent ? news : `${news}; ${message.outcome}` }),
+        ...(isPlain && (isFrequent || isStillBlocked) && !hasRebootedNode(state) ? { isRoutine: true } : {}),
+      };
+      return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
+    },
+  };
+}
+
+/** The problems of machines and the `current` alerts have just been observed. A schedule or a paused run gets one line for all its alerts. */
+async function recheckReminders(
+  reminders: readonly Alert[],
+  current: readonly Alert[],
+  recheck: NewsFilterOptions['recheck'],
+): Promise<readonly Alert[]> {
+  const getGroup = ({ source, schedule, run }: Alert): string => `${source}/${schedule ?? run}`;
+  const checked = reminders.filter(isOfMachine);
+  for (const [group, alert] of new Map(reminders.filter((one) => !isOfMachine(one)).map((one) => [getGroup(one), one]))) {
+    const isInGroup = (other: Alert): boolean => getGroup(other) === group;
+    const keys = reminders.filter(isInGroup).map(({ key }) => key);
+    const now = alert.source === 'start' && current.some(isInGroup) ? alert : await recheck(alert, keys);
+    if (now !== undefined) checked.push(now);
+  }
+  return checked;
+}
+
+export function getFindingKey({ check, subject }: Finding): string {
+  return `${check}/${subject}`;
+}
+
+export function listBlockerKeys(findings: readonly Finding[]): readonly string[] {
+  return findings.filter(isBlockingFinding).map(getFindingKey);
+}
+
+/** An empty plan is announced for a kernel that waits, for work that an obstacle blocks, or for updates that its approval leaves out. */
+function listEmptyPlanKeys(plan: Plan, findings: readonly Finding[]): readonly string[] {
+  return [
+    ...findings.filter((finding) => isAnnouncedWithoutWork(finding) || finding.check === 'lead-node').map(getFindingKey),
+    ...listMachinesLackingApproval(plan).map((subject) => `not-approved/${subject}`),
+    ...listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => withheld.map(({ cause }) => `${cause}/${subject}`)),
+  ];
+}
+
+/** Such a skip shows only on the first night with an update. The weekly reminder lists it beside its likely cause. */
+function followsKnownProblem({ subject, alarm }: Alert, { plan, trigger }: RunState): boolean {
+  const skip = plan?.skippedMachines.find((other) => other.subject === subject);
+  return trigger === 'timer' && alarm.severity !== 'error' && skip?.followsOfflineNode === true;
+}
+
+function isOfMachine({ source }: Alert): boolean {
+  return source === 'machine';
+}
+
+function toAlerts(message: NotificationMessage, source: Alert['source'], keys: readonly string[]): readonly Alert[] {
+  const { schedule = defaultScheduleName, run, outcome, facts, atMs, kind, severity } = message;
+  // The steps of a blocker begin with its cause.
+  const [cause, ...steps] = facts.slice(0, 3).flatMap((fact) => fact.steps ?? []);
+  return keys.map((key) => ({
+    source,
+    // A pause belongs to its run, which may have no schedule.
+    ...(source === 'pause' ? omitUndefined({ run }) : { schedule }),
+    subject: source === 'pause' || message.schedule === undefined ? 'the scheduled run' : `schedule ${schedule}`,
+    key,
+    ...(message.hadEmptyPlan === true ? { hasStableKey: true } : {}),
+    label: outcome,
+    detail: cause?.text ?? '',
+    steps,
+    sinceMs: atMs,
+    alarm: { kind, severity },
+  }));
+}
+
+/** Returns true for the alerts that the end of this run re-evaluates. A run of everything makes up for the start of any schedule. */
+function isSettledByRun({ source, schedule, run, subject }: Alert, state: RunState): boolean {
+  if (source === 'pause')
+    return run === state.run || (state.trigger === 'timer' && state.resumes === 0 && state.pausedRuns?.includes(run ?? '') !== true);
+  const { trigger, only, targets, stages, manualNode, rollback, rebootOnly, plan, refused } = state;
+  if (refused !== undefined || (source === 'result' && state.completedMachines?.includes(subject) === true)) return false;
+  const isOwn = schedule === getScheduleName(state) && (trigger === 'timer' || state.schedule !== undefined);
+  if (source === 'result') return schedule === undefined ? isWaitingWorkDone(subject, state) : isOwn && trigger === 'timer';
+  if (source === 'notice') return isOwn && plan !== undefined && !isEmptyPlan(plan);
+  return isOwn || (only.length === 0 && (state.schedule ?? targets ?? stages ?? manualNode ?? rollback ?? rebootOnly) === undefined);
+}
+
+/** Lists the warnings and the remaining work of a run, apart from what an open problem already stands for. */
+function listRemarkAlerts(
+  { atMs, kind, severity }: NotificationMessage,
+  state: RunState,
+  { problems }: MachineConditions,
+): readonly Alert[] {
+  const known = problems.filter((problem) => problem.run === state.run || ['damage', 'repository'].includes(problem.kind));
+  return listRemarks(state)
+    .filter(({ subject }) => !known.some(({ machine }) => machine === subject))
+    .map(({ subject, topic, text }) => ({
+      source: 'result',
+      // A restart waits whichever schedule has installed the fix.
+      ...(topic === waitingWorkTopic ? {} : { schedule: getScheduleName(state) }),
+      subject,
+      key: `${subject}/${topic}`,
+      hasStableKey: true,
+      label: '',
+      detail: text,
+      sinceMs: atMs,
+      alarm: { kind, severity },
+    }));
+}
+
+/** Returns true if a plan only asks `update` commands for a new version, and tries again what is known to fail. */
+function hasNoNewWork({ nodePlans, machines = [] }: Plan, { problems, rolledBack }: MachineConditions): boolean {
+  return (
+    nodePlans.length === 0 &&
+    machines.every(({ node, steps, set }) => {
+      const isRetry =
+        !rolledBack.includes(node) &&
+        problems.some(({ machine, kind }) => machine === node && (kind === 'failure' || kind === 'unpatched'));
+      const has = (kind: StepName): boolean => steps.some((step) => isStepOfKind(step, kind));
+      return isRetry || (has('update-app') && !has('restart') && (set?.changes.length ?? 0) === 0);
+    })
+  );
+}
+
+function hasChangedMachine(state: RunState): boolean {
+  return state.nodesDone.some((turn) => {
+    if (turn.packages + (turn.restartedCephDaemons ?? 0) > 0 || turn.rebooted) return true;
+    if (turn.stage === undefined) return findNodeLimit(state, turn.node) === undefined || hasMovedGuest(state);
+    if (turn.ranUpdateCommand === true) return !hasUpdateCommandChangedNothing(turn.node, state);
+    return !hasTurnFailed(turn) && turn.left.length === 0;
+  });
+}
+
+function hasMovedGuest({ guests, haActions }: RunState): boolean {
+  return haActions.length > 0 || guests.some(({ end }) => end !== 'stayed');
+}
+
+/** A rollback loses data and a failed verification is fresh damage, so both are news even on a machine with an open problem. */
+function hasBrokenMachine({ steps, droppedSteps, hooks, unhealthy = [] }: RunState): boolean {
+  const isRolledBack = [...steps.values()].some(({ step }) => isStepOfKind(step, 'roll-back'));
+  const runHooks = hooks.flatMap(({ hook, subject }) => (subject.kind === 'run' ? formatHookRecordTitle(hook) : []));
+  return isRolledBack || unhealthy.some(({ subject }) => !runHooks.includes(subject)) || droppedSteps.some(showsDamage);
+}
+
+/** A guest that has ignored its shutdown runs as it did before. */
+function showsDamage(failed: StepState): boolean {
+  if (failed.step.kind === 'guests:restart') return 'wentDown' in failed;
+  const kinds: readonly StepKind[] = ['guests:prove', 'machines:prove', 'machines:restart'];
+  return kinds.includes(failed.step.kind);
+}
+
+/** A receiver that was notified of a reboot also needs the result, which says that the node is back. */
+function hasRebootedNode({ nodesDone }: RunState): boolean {
+  return nodesDone.some(({ stage, rebooted }) => stage === undefined && rebooted);
+}

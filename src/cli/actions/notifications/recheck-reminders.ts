@@ -1,0 +1,87 @@
+/** Checks, before the weekly reminder, whether what has stopped a schedule still does. The stored text of such an alert is never repeated. */
+import { findSchedule } from '../../../config/schedules.ts';
+import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { readApproval } from '../../../engine/approval/approval.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import { describePausedRun } from '../../../engine/paused-runs/holding-run.ts';
+import { triggerRequiresPlanApproval } from '../../../gates/admission/admission.ts';
+import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
+import { defaultScheduleName, formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
+import { getHoldUpAdvice } from '../../../model/schedules/schedule-status.ts';
+import { parseAdviceSteps } from '../../../model/text/advice-steps.ts';
+import type { Alert } from '../../../notifications/alerts.ts';
+import { formatDateTime, formatWeekdayDateTime } from '../../../report/terminal/time-format.ts';
+import { getFindingKey } from './news-filter.ts';
+import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from '../plan-cluster.ts';
+import { readNextAttempt, type NextAttempt } from '../../../engine/schedules/next-attempt.ts';
+import { readLastStartAttempt } from '../../../engine/stored-runs/last-start.ts';
+import { applyRunSpec } from '../../../engine/run-spec/set-up-run.ts';
+import { specifyRequestedRun } from '../../../model/run/run-spec.ts';
+
+/**
+ * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
+ *
+ * @param keys - The keys of all alerts about the same refused schedule or paused run.
+ */
+export async function recheckAlert(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert | undefined> {
+  try {
+    return await (alert.source === 'pause' ? recheckPause(runtime, alert) : recheckStart(runtime, alert, keys));
+  } catch (error) {
+    const detail = `checking it again has failed: ${error instanceof Error ? error.message : String(error)}`;
+    return { ...alert, label: 'not started', detail, steps: [] };
+  }
+}
+
+/** Only resuming shows whether the cause of a pause is gone, so the advice for that cause is left out. */
+async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | undefined> {
+  const stored = await readRun(ports.store, alert.run ?? '');
+  if (!stored.readable) return { ...alert, detail: 'its journal cannot be read', steps: [] };
+  const { paused } = stored.state;
+  const run = describePausedRun(stored.state);
+  if (run === undefined || paused === undefined) return undefined;
+  const detail = `the reason on ${formatDateTime(paused.atMs)} was: ${paused.headline}`;
+  return { ...alert, detail, steps: parseAdviceSteps(getHoldUpAdvice(run)) };
+}
+
+/** A schedule whose blocker is gone, or shows only at a real start, has still not done its work. */
+async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert | undefined> {
+  const { schedule = defaultScheduleName } = alert;
+  const blocker = (await listBlockers(runtime, schedule)).find((finding) => keys.includes(getFindingKey(finding)));
+  const next = await readNextAttempt(runtime, schedule);
+  const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;
+  if (blocker !== undefined) {
+    const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
+    return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: parseAdviceSteps(blocker.advice) };
+  }
+  if (await wasApprovedTooLate(runtime, alert, next)) return undefined;
+  return {
+    ...alert,
+    label: 'has not made up for a missed start',
+    detail: retry ?? 'the timer tries again at its next time',
+    steps: [{ text: 'to run it now', command: `proxroll run${formatScheduleOption(schedule)}` }],
+    alarm: { ...alert.alarm, severity: 'warning' },
+  };
+}
+
+/** An unapproved start is not retried. Once the next start is approved, the owner needs no reminder. */
+async function wasApprovedTooLate({ ports: { store } }: Runtime, alert: Alert, next: NextAttempt | undefined): Promise<boolean> {
+  const { schedule = defaultScheduleName, sinceMs } = alert;
+  const start = await readLastStartAttempt(store, schedule);
+  // A start that was missed for another reason has never looked for its approval.
+  if (next?.isRetry !== false && start?.findings.some(({ check }) => check === 'approval') !== true) return false;
+  return ((await readApproval(store, schedule))?.atMs ?? 0) > Math.max(sinceMs, start?.atMs ?? 0);
+}
+
+async function listBlockers(base: Runtime, schedule: string): Promise<readonly Finding[]> {
+  const runtime = toReadOnlyRuntime(applyRunSpec(base, specifyRequestedRun({ schedule: findSchedule(base.config, schedule)?.settings })));
+  const { findings } = await discoverClusterAndBuildPlan(runtime, { nodes: [] });
+  // The window need not be open at the time of a reminder.
+  const blockers = findings.filter((finding) => isBlockingFinding(finding) && finding.check !== 'window');
+  if (!triggerRequiresPlanApproval({ kind: 'timer' }, runtime.config) || (await readApproval(runtime.ports.store, schedule)) !== undefined)
+    return blockers;
+  const advice = `review the plan and approve it: proxroll approve${formatScheduleOption(schedule)}`;
+  return [
+    ...blockers,
+    { check: 'approval', severity: 'blocker', subject: 'cluster', headline: 'no plan is approved', evidence: '', advice },
+  ];
+}

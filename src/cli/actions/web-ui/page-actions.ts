@@ -1,0 +1,287 @@
+/** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
+import { computePlanDigest } from '../../../model/plan/plan-facts.ts';
+import { sanitizeRunReason } from '../../../model/run/audit.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../../model/cluster/hold.ts';
+import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../../web/page-actions.ts';
+import { toScheduleFacts } from '../../../web/schedule-facts.ts';
+import { applyRunSchedule, findSchedule } from '../../../config/schedules.ts';
+import { defaultScheduleName } from '../../../model/schedules/run-schedule.ts';
+import type { ScheduleStatus } from '../../../model/schedules/schedule-status.ts';
+import { formatDateTime } from '../../../report/terminal/time-format.ts';
+import { summarizeRehearsalOutcome } from '../../../report/rehearsal/rehearsal.ts';
+import type { RunState } from '../../../engine/journal/run-state.ts';
+import { getNextWindowOpeningMs } from '../../../engine/maintenance-windows/time-left.ts';
+import type { CliActions, WebUiProcessDependencies, PlanResult } from '../../interfaces.ts';
+import { approveSavedPlan } from '../../commands/approve.ts';
+import { performWebUiActionIfAuthorized } from './page-authorization.ts';
+import { buildPlanChangedError } from '../../output/plan-output.ts';
+import { predictWhetherRunMayStart } from '../../preview-admission.ts';
+import { CommandRefusedError } from '../../errors/errors.ts';
+import { runRehearseCommand } from '../../commands/rehearse.ts';
+import { listProblemsIgnoredAfterResume } from '../../commands/resume.ts';
+import { describeWithdrawal, withdrawApproval } from '../../withdraw-approval.ts';
+import type { CliSession } from '../../session.ts';
+import { findBlockingRun, findCurrentRun, readRunToResume } from '../../unfinished-run.ts';
+
+/**
+ * Handles one action that a user requested in the web UI.
+ *
+ * @param line The request from the web server process. It is untrusted, because that process could be compromised.
+ */
+export async function handleWebUiActionRequest(
+  session: CliSession,
+  line: string,
+  login: WebUiProcessDependencies['login'],
+): Promise<WebUiActionResult> {
+  const request = parseWebUiActionRequest(line);
+  if (request === undefined) return { refused: 'the web UI sent an invalid request', advice: 'reload the page' };
+  return performWebUiActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
+}
+
+async function performPageAction(session: CliSession, action: WebUiAction): Promise<WebUiActionResult> {
+  switch (action.wish) {
+    case 'resources':
+      return { resources: await (await session.connectForControl()).listResources() };
+    case 'facts':
+      return { facts: await readFactsForPage(session) };
+    case 'approval-needed':
+      return { isApprovalNeeded: await isApprovalNeeded(session, action.schedule) };
+    case 'look':
+      return checkForUpdates(await session.connect(), action.schedule);
+    case 'plan-machine':
+      return planMachine(session, action.target);
+    case 'pause':
+      return pause(session, action.run);
+    case 'cancel':
+      await getUnfinishedRunById(session, action.run);
+      await (await session.connectForControl()).cancel(undefined, action.run);
+      return { said: 'The run is being cancelled, and its temporary changes are being undone' };
+    case 'resume':
+      return resume(session, action);
+    case 'start':
+      return start(session, action);
+    case 'approve':
+      return approve(session, action);
+    case 'what-if': {
+      const report = await runRehearseCommand(session, { fail: [`${action.node} never-returns`] });
+      return { said: summarizeRehearsalOutcome(report).join('\n') };
+    }
+    case 'withdraw':
+      return {
+        said: describeWithdrawal(await withdrawApproval(await session.connectForRecords(), action.schedule ?? defaultScheduleName)),
+      };
+    case 'hold':
+      await assertNoManualHold(session);
+      await (await session.connectForRecords()).hold(undefined, { reason: '' });
+      return { said: 'The cluster is on hold: no scheduled run will start until you release the hold' };
+    case 'unhold':
+      await assertNoManualHold(session);
+      await (await session.connectForRecords()).unhold(undefined);
+      return { said: 'The hold on the cluster was released' };
+    default:
+      return action satisfies never;
+  }
+}
+
+async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData> {
+  const actions = await session.connectForRecords();
+  const atMs = session.environment.clock.now();
+  const config = await session.config();
+  const unfinished = (await findBlockingRun(actions))?.state;
+  const pause = unfinished?.paused;
+  // The window that matters is that of the unfinished run, if there is one.
+  const windowOpensMs = getNextWindowOpeningMs(applyRunSchedule(config, unfinished?.schedule), atMs);
+  const [holds, others, approval, next, controlRequest, lastStart, problems] = await Promise.all([
+    actions.holds(),
+    actions.listOtherNodes(),
+    actions.readApproval(),
+    actions.getNextTimerStart(),
+    actions.readControlRequest(),
+    actions.readLastStart(),
+    actions.readOpenProblems(),
+  ]);
+  const isClusterHeldAt = (ms: number): boolean =>
+    holds.some((hold) => hold.known && hold.node === undefined && isHoldActive(hold.text, ms));
+  return {
+    holds: holds.map((hold) =>
+      hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
+    ),
+    isClusterOnHold: isClusterHeldAt(atMs),
+    ...(next !== undefined && isClusterHeldAt(next.startsMs) ? { isNextRunOnHold: true } : {}),
+    requiresApproval: config.timer === 'approved-plans',
+    others: [...others],
+    ...omitUndefined({
+      approved: approval,
+      schedules: (await actions.readSchedules())?.map((status) => {
+        const opensMs = getNextWindowOpeningMs(findSchedule(config, status.name)?.config ?? config, atMs);
+        return toScheduleFacts(status, atMs, problems, opensMs > atMs ? opensMs : undefined);
+      }),
+      lastStart,
+      windowWait: pause?.code === 'window.closed' ? { atMs: pause.atMs, evidence: pause.evidence, advice: pause.advice } : undefined,
+      nextRunAtMs: next?.startsMs,
+      nextWindowAtMs: windowOpensMs > atMs ? windowOpensMs : undefined,
+      asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
+    }),
+  };
+}
+
+async function isApprovalNeeded(session: CliSession, schedule: string | undefined): Promise<boolean> {
+  const { requiresApproval, nextRunAtMs } = await readScheduleTiming(session, schedule);
+  return requiresApproval && nextRunAtMs !== undefined;
+}
+
+async function readScheduleTiming(
+  session: CliSession,
+  schedule = defaultScheduleName,
+): Promise<Pick<ScheduleStatus, 'requiresApproval' | 'nextRunAtMs'>> {
+  const actions = await session.connectForRecords();
+  const statuses = await actions.readSchedules();
+  if (statuses !== undefined) return statuses.find(({ name }) => name === schedule) ?? { requiresApproval: false };
+  const nextRunAtMs = (await actions.getNextTimerStart())?.startsMs;
+  return { requiresApproval: (await session.config()).timer === 'approved-plans', ...omitUndefined({ nextRunAtMs }) };
+}
+
+/** Refreshes the inventory and then builds a plan. In this order, the plan is based on the package lists that a run would use. */
+async function checkForUpdates(actions: CliActions, schedule: string | undefined): Promise<WebUiActionResult> {
+  await actions.refreshInventory();
+  await buildFreshPlan(actions, schedule);
+  return { said: 'The check for updates is complete' };
+}
+
+/** Builds a new plan. The package lists are refreshed first, unless there is an unfinished run, which refreshes them itself. */
+async function buildFreshPlan(actions: CliActions, schedule?: string): Promise<PlanResult> {
+  const blockingRun = await findBlockingRun(actions);
+  return actions.plan({
+    nodes: [],
+    ...(schedule === undefined ? {} : { schedule, trigger: { kind: 'timer' } }),
+    ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
+  });
+}
+
+/** A plan for one machine is saved without its findings, so a blocker is returned as a refusal. */
+async function planMachine(session: CliSession, target: string): Promise<WebUiActionResult> {
+  session.setRunScope({}, [target]);
+  const actions = await session.connect();
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
+  const { findings, plan } = await buildFreshPlan(actions);
+  const blocker = findings.find(isBlockingFinding);
+  if (blocker !== undefined) throw toStartRefusal(blocker);
+  return { said: 'The plan is ready', plan: computePlanDigest(plan) };
+}
+
+async function pause(session: CliSession, run: string): Promise<WebUiActionResult> {
+  await getUnfinishedRunById(session, run);
+  const response = await (await session.connectForControl()).sendControlRequest('pause-between');
+  if (response === 'delivered') return { said: 'The run will pause once the current node is finished' };
+  if (response === 'paused') return { said: 'The run is paused until you resume it' };
+  if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for it to end');
+  throw new CommandRefusedError('the run cannot be paused, because it is already paused or was interrupted', '', 'resume or cancel it');
+}
+
+/**
+ * Resumes a run on request from the web UI.
+ *
+ * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem that the user
+ * has not seen.
+ */
+async function resume(
+  session: CliSession,
+  { run, pausedAtMs, ignoreWindows }: Extract<WebUiAction, { wish: 'resume' }>,
+): Promise<WebUiActionResult> {
+  const actions = await session.connect();
+  const { isServiceActive, state } = await readRunToResume(session, actions, () => getUnfinishedRunById(session, run));
+  if (isServiceActive) return { said: 'The run is already in progress' };
+  if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
+    throw new CommandRefusedError(
+      'the run has paused again since you loaded the page',
+      state.paused?.headline ?? '',
+      'read why the run paused this time before you resume it',
+    );
+  await actions.startService({ nodes: [], run, ...toWindowOverride(ignoreWindows) });
+  return { said: ['The run continues', ...listProblemsIgnoredAfterResume(state)].join('. ') };
+}
+
+/**
+ * Starts a run from the web UI. It first checks whether the run may start, so that a refusal can be shown with its reason. The service
+ * repeats that check once it holds the cluster lock.
+ *
+ * @throws CommandRefusedError if the run may not start.
+ */
+async function start(
+  session: CliSession,
+  { plan: digest, ignoreWindows, reason }: Extract<WebUiAction, { wish: 'start' }>,
+): Promise<WebUiActionResult> {
+  // The user's privileges were checked for the saved plan, so the schedule and the targets come from there too.
+  const saved = await (await session.connectForControl()).readSavedPlan(digest);
+  const schedule = saved?.schedule?.name;
+  session.setRunScope(omitUndefined({ schedule }), schedule === undefined ? saved?.targets?.requested : []);
+  const actions = await session.connect();
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
+  const { findings, plan } = await buildFreshPlan(actions, schedule);
+  const request = { plan: digest, ...toWindowOverride(ignoreWindows) };
+  const preview = await predictWhetherRunMayStart(session, actions, { kind: 'operator', ...request }, { findings, plan });
+  const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
+  if (blocker !== undefined) throw toStartRefusal(blocker);
+  if (preview.kind === 'plan-changed') {
+    const { headline, evidence } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
+    throw new CommandRefusedError(headline, evidence, 'review the new plan, then start it');
+  }
+  await actions.startService({ nodes: [], ...request, ...omitUndefined({ reason: sanitizeRunReason(reason) }) });
+  return { said: 'The run is starting' };
+}
+
+function toWindowOverride(field: 'yes' | undefined): { readonly ignoreWindows?: true } {
+  return field === 'yes' ? { ignoreWindows: true } : {};
+}
+
+function toStartRefusal({ headline, evidence, advice }: Finding): CommandRefusedError {
+  return new CommandRefusedError(`nothing was started: ${headline}`, evidence, advice);
+}
+
+async function approve(session: CliSession, { plan, reason }: Extract<WebUiAction, { wish: 'approve' }>): Promise<WebUiActionResult> {
+  const actions = await session.connectForRecords();
+  const { schedule } = await approveSavedPlan(actions, plan, await session.config(), sanitizeRunReason(reason));
+  const { requiresApproval, nextRunAtMs } = await readScheduleTiming(session, schedule?.name);
+  if (!requiresApproval)
+    return {
+      said: 'The plan is approved, but scheduled runs start without approval anyway; to require approval, set timer: approved-plans in the configuration',
+    };
+  if (nextRunAtMs === undefined)
+    return { said: 'The plan is approved, but the timer is off; turn it on with: systemctl enable --now proxroll.timer' };
+  return { said: `The plan is approved, and the timer will run it at ${formatDateTime(nextRunAtMs)}` };
+}
+
+/**
+ * Protects a hold file that an administrator wrote by hand, which the web UI must not replace or remove.
+ *
+ * @throws CommandRefusedError if the cluster has such a hold file.
+ */
+async function assertNoManualHold(session: CliSession): Promise<void> {
+  const files = await (await session.connectForRecords()).readHoldFiles(undefined);
+  const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
+  if (manualHold === undefined) return;
+  const what = "the cluster's hold file was created manually, so it was not changed";
+  throw new CommandRefusedError(
+    what,
+    toSingleLine(formatHoldSummary(manualHold.text)),
+    `to release it, run this on the node: rm ${manualHold.path}`,
+  );
+}
+
+/**
+ * Returns the state of the unfinished run with this id.
+ *
+ * @throws CommandRefusedError if that run has already ended.
+ */
+async function getUnfinishedRunById(session: CliSession, run: string): Promise<RunState> {
+  const state = await findCurrentRun(await session.connectForControl());
+  if (state?.pausedRuns?.includes(run) === true)
+    throw new CommandRefusedError(`run ${state.run} has begun since you loaded the page`, '', 'reload the page');
+  if (state?.run !== run) throw new CommandRefusedError(`run ${run} has already ended`, '', 'reload the page');
+  return state;
+}

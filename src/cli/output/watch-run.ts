@@ -1,0 +1,142 @@
+/** Shows the service's run in the terminal. Ctrl-C stops watching but does not stop the run. */
+import type { Clock } from '../../ports/clock.ts';
+import { withAlternateScreen, createRunView, type RunView } from './live-view.ts';
+import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
+import type { Terminal } from '../../report/terminal/terminal.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import type { CliActions, FollowRunResult } from '../interfaces.ts';
+import { Exit, type ExitCode } from '../errors/exit-codes.ts';
+import { getFinishedRunExitCode, getPostponedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
+import type { CliSession } from '../session.ts';
+import { isPausedForMaintenance } from '../../engine/journal/drained-node.ts';
+import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
+import { noRunOutput, runStatusOutput } from '../json/status.ts';
+import { formatRunLogLines } from '../../logging/run-log.ts';
+import { describeRunningWork, describeSilentServiceWork, ProgressReporter } from './progress.ts';
+
+const redrawIntervalMs = 1000;
+
+/**
+ * Shows the run's progress on `terminal` until it ends, then prints the result to stdout.
+ *
+ * @param isDrainExpected - If true, the command has succeeded once the run has drained its node for manual maintenance.
+ */
+export async function showRunProgressUntilEnd(
+  session: CliSession,
+  actions: CliActions,
+  terminal: Terminal,
+  json: boolean,
+  isDrainExpected = false,
+): Promise<ExitCode> {
+  const view = withAlternateScreen(terminal, createRunView(terminal, session.globals.debug));
+  const interrupted = new AbortController();
+  const finished = new AbortController();
+  const removeListener = session.environment.onInterrupt(() => interrupted.abort());
+  const redrawing = redrawUntilAborted(view, session.environment.clock, finished.signal);
+  let loadingEstimates: Promise<void> | undefined;
+  let followed: FollowRunResult;
+  let last: RunState | undefined;
+  // Once the live view is drawn, any other output on its terminal would garble it.
+  const progress = new ProgressReporter(session.environment, (text) =>
+    last !== undefined && view.showNotice !== undefined ? view.showNotice(text) : session.printNotice(text),
+  );
+  try {
+    progress.set(describeWait(undefined));
+    followed = await actions.followRun(
+      (entry, state) => {
+        last = state;
+        view.showEntry(entry, state);
+        const wait = describeWait(state);
+        // The live view counts the time of each step itself.
+        if (wait !== undefined || terminal.isTerminal) progress.set(wait);
+        else progress.remind(describeRunningWork(state), formatRunLogLines(entry.event, state, session.globals.debug).length > 0);
+        loadingEstimates ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
+      },
+      interrupted.signal,
+      (steps) => view.setStepProgress?.(steps),
+    );
+    await loadingEstimates;
+  } finally {
+    progress.set(undefined);
+    removeListener();
+    finished.abort();
+    await redrawing;
+    view.end();
+  }
+  const exit = printFollowResult(session, followed, last, json);
+  const isDrained = followed.kind === 'ended' && isPausedForMaintenance(followed.state);
+  return isDrainExpected && isDrained ? Exit.ok : exit;
+}
+
+function describeWait(state: RunState | undefined): string | undefined {
+  // The journal does not show whether the service is completing the pause, or about to resume or cancel the run.
+  if (state?.phase === 'paused') return 'Waiting for the service';
+  // A scheduled run may also be waiting for failed checks to pass.
+  if (state === undefined) return 'Waiting for the service to check the cluster';
+  const work = describeSilentServiceWork(state);
+  return work && `The service is ${work}`;
+}
+
+async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await clock.sleep(redrawIntervalMs, signal);
+    if (signal.aborted) return;
+    view.tick(clock.now());
+  }
+}
+
+/**
+ * Prints why watching a run ended, and returns the exit code.
+ *
+ * @param last The last state that was seen while following the run.
+ */
+function printFollowResult(session: CliSession, followed: FollowRunResult, last: RunState | undefined, json: boolean): ExitCode {
+  switch (followed.kind) {
+    case 'ended':
+      return printRunEnd(session, followed.state, json);
+    case 'no-run':
+      if (json) session.printJson(noRunOutput, { phase: 'none', exit: followed.exit, log: followed.log });
+      session.printNotice(followed.log.join('\n'));
+      // If the service's exit code is not one that proxroll defines, for example after a signal, the result is the exit code for a bug.
+      return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
+    case 'idle':
+      if (json) session.printJson(noRunOutput, { phase: 'none' });
+      session.printNotice('No run is in progress. Show the last run with: proxroll status');
+      return Exit.ok;
+    case 'interrupted':
+      if (json && last === undefined) session.printJson(noRunOutput, { phase: 'none' });
+      if (json && last !== undefined) session.printJson(runStatusOutput, buildRunStatusJson(last));
+      session.printNotice(
+        last !== undefined && isLocalNodeRebooting(last)
+          ? `\n${formatLocalRebootNotice(last)}`
+          : `\nNo longer watching; ${last?.cancelling === undefined ? 'the run continues' : 'it is still being cancelled'}. Watch it again: proxroll status --follow`,
+      );
+      return Exit.ok;
+    default:
+      return followed satisfies never;
+  }
+}
+
+function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitCode {
+  const isRebootingLocally = state.phase === 'running' && isLocalNodeRebooting(state);
+  const shown = markIfInterrupted(state, isRebootingLocally);
+  if (json) session.printJson(runStatusOutput, buildRunStatusJson(shown));
+  else if (!isRebootingLocally) session.print(`\n${formatRunStatus(shown, state.lastAtMs, session.textOptions())}`);
+  if (state.phase === 'abandoned' && state.pausedRuns !== undefined)
+    session.printNotice(`This has not ended run ${state.pausedRuns.join(', ')}, which had paused before; see: proxroll status`);
+  if (state.phase === 'abandoned' && state.postponed !== undefined) return getPostponedRunExitCode(state);
+  if (state.phase === 'paused' || (state.phase === 'abandoned' && state.temporaryChanges.length > 0)) return Exit.paused;
+  if (state.refused !== undefined) {
+    session.printNotice(`proxroll: the run was refused: ${state.refused}; for the next steps, run: proxroll status`);
+    return Exit.blocked;
+  }
+  if (state.phase !== 'running') return getFinishedRunExitCode(state);
+  if (isRebootingLocally) {
+    session.printNotice(`\n${formatLocalRebootNotice(state)}`);
+    return Exit.ok;
+  }
+  session.printNotice(
+    'proxroll: the service exited during the run; find the cause with journalctl -u proxroll, then continue with proxroll resume',
+  );
+  return Exit.bug;
+}

@@ -1,0 +1,146 @@
+/**
+ * Lets a run of the timer give up one node's drain, reboot or whole turn instead of pausing. The limit is journaled first. The turn is then
+ * undone and planned again, by this process or by a later one.
+ */
+import { listMovesOfGuest, type RunState } from '../../../../engine/journal/run-state.ts';
+import { executeRevertSteps } from '../../../../engine/steps/revert-changes.ts';
+import { toNodeLimitEvent } from '../../../../engine/context/node-limits.ts';
+import type { RunContext } from '../../../../engine/context/run-context.ts';
+import { waitForRestartedGuestsOrPause } from '../../../../engine/health/recovery-gate.ts';
+import { chooseEvacuationMethod, isShutdownMethod } from '../../../../model/guests/evacuation-method.ts';
+import { omitUndefined } from '../../../../model/omit-undefined.ts';
+import { buildNodeStepId } from '../../../../model/plan/step.ts';
+import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../../../model/run/node-limit.ts';
+import { getPauseCodeProperties, PauseError, toPauseReason } from '../../../../model/run/pause.ts';
+import { formatNodeRetryOption } from '../../../../model/schedules/run-schedule.ts';
+import { findLimitOfNode, listAffectedNodes } from '../../checks/node-limits.ts';
+import { listGuestsToEvacuate } from '../../discovery/nodes/node-selectors.ts';
+import { ChecksBlockedError } from '../../steps/blocked-pause.ts';
+import { planRevertStepsForNode } from './revert-steps.ts';
+import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { delayDisruptiveDrain, drainRetryDelayMs } from '../../guest-decisions/drain/drain-retry.ts';
+import { hasRestartedGuestsInTurn } from '../../../../engine/outcome/work-due.ts';
+import { hasHookRefused } from '../../../../model/hooks/hook.ts';
+import { replaceRetryCommand } from '../../../../model/run/retry-advice.ts';
+import { obstaclesOfOneNode } from './failure-response.ts';
+import { hasWave } from '../../../../engine/journal/turn-waves.ts';
+import { readTurn } from '../../../../engine/turns/turn-state.ts';
+
+/** Returns the limit with which the turn would avoid the obstacle. `decideFailureResponse` says whether it is safe to go on with it. */
+export function findStricterLimit(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
+  if (error instanceof ChecksBlockedError) return findLimitForChecks(error, node, context);
+  return findLimitForObstacle(error, node, context) ?? findLimitForDrain(error, node, context);
+}
+
+export async function limitTurn(
+  error: PauseError,
+  node: string,
+  found: NodeLimit,
+  beforeTurn: ClusterState,
+  context: RunContext,
+): Promise<void> {
+  const limit = getPauseCodeProperties(error.code).stuck === true ? await addStuckGuests(found, node, context) : found;
+  await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
+}
+
+function findLimitForChecks({ blockers, reason }: ChecksBlockedError, node: string, context: RunContext): NodeLimit | undefined {
+  const cluster = context.getClusterState();
+  if (!blockers.every((blocker) => listAffectedNodes(blocker, cluster).includes(node))) return undefined;
+  const limit = findLimitOfNode(node, blockers, cluster, context.runtime.config);
+  // The upgrade itself may have caused a problem of the node, such as a kernel that would not boot.
+  return (limit?.skips === 'node' || reason.suspects?.includes(node) === true) && isUpgraded(node, context) ? undefined : limit;
+}
+
+function findLimitForObstacle(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
+  const run = context.state();
+  if (!obstaclesOfOneNode.includes(error.code) || isNodeLeftAlone(run, node)) return undefined;
+  const isLimited = findNodeLimit(run, node) !== undefined;
+  if (isUpgraded(node, context) && (isLimited || !run.steps.has(buildNodeStepId(node, 'reboot')))) return undefined;
+  const refused = error.code === 'hook.failed' ? listGuestsRefusedByHook(node, context) : [];
+  const { headline, evidence, advice } = error.reason;
+  return {
+    nodes: [node],
+    skips: isUpgraded(node, context) || (refused.length > 0 && !isLimited) ? 'reboot' : 'node',
+    headline,
+    evidence,
+    advice: replaceRetryCommand(advice, `proxroll run${formatNodeRetryOption(node, run.schedule)}`),
+    // The next drain begins with a guest that was stuck, and so asks its hook before it restarts any other.
+    ...(hasRestartedGuestsInTurn(run) ? (refused.length > 0 ? { stuckGuests: refused } : { isLasting: true }) : {}),
+  };
+}
+
+function listGuestsRefusedByHook(node: string, context: RunContext): NonNullable<NodeLimit['stuckGuests']> {
+  const [cluster, { config }, { hooks }] = [context.getClusterState(), context.runtime, context.state()];
+  return listGuestsToEvacuate(cluster, node, config)
+    .filter(({ vmid }) =>
+      hooks.some((call) => call.subject.kind === 'guest' && call.subject.guest?.vmid === vmid && hasHookRefused(call, hooks)),
+    )
+    .map((guest) => ({ vmid: guest.vmid, method: chooseEvacuationMethod(guest, cluster, config) }));
+}
+
+function findLimitForDrain(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
+  const run = context.state();
+  if (getPauseCodeProperties(error.code).stuck !== true || findNodeLimit(run, node) !== undefined) return undefined;
+  if (listMovesRefusedByPatchedNodes(run).some(({ how }) => how === 'start')) return undefined;
+  const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, run.schedule)}`);
+  return { nodes: [node], skips: 'reboot', headline, evidence, advice };
+}
+
+/** Names the guests that did not leave. If they cast doubt on the update, a node that does not have it yet is left alone. */
+async function addStuckGuests(limit: NodeLimit, node: string, context: RunContext): Promise<NodeLimit> {
+  const run = context.state();
+  const stuckGuests = await readStuckGuests(node, context);
+  // The journal does not show where a move of the HA manager has failed.
+  const isUpdateInDoubt =
+    listMovesRefusedByPatchedNodes(run).length > 0 ||
+    (listPatchedNodes(run).length > 0 && stuckGuests.some(({ method }) => method === 'ha-manager'));
+  return {
+    ...limit,
+    skips: isUpdateInDoubt && !isUpgraded(node, context) ? 'node' : limit.skips,
+    stuckGuests,
+    ...(stuckGuests.some(({ mayStop }) => mayStop === true) ? { notBeforeMs: run.beganAtMs + drainRetryDelayMs } : {}),
+  };
+}
+
+function listPatchedNodes({ nodesDone }: RunState): readonly string[] {
+  return nodesDone.flatMap((turn) => (turn.stage === undefined && (turn.packages > 0 || turn.rebooted) ? turn.node : []));
+}
+
+function listMovesRefusedByPatchedNodes(run: RunState): RunState['guests'] {
+  return run.guests.filter(({ to, targetError }) => targetError !== undefined && listPatchedNodes(run).includes(to));
+}
+
+/** A move by the HA manager, or one without a target, leaves no failed operation. All guests that had yet to move are suspects then. */
+async function readStuckGuests(node: string, context: RunContext): Promise<NonNullable<NodeLimit['stuckGuests']>> {
+  const { config } = context.runtime;
+  const cluster = await context.refreshClusterState();
+  const remaining = listGuestsToEvacuate(cluster, node, config).map((guest) => ({
+    vmid: guest.vmid,
+    method: chooseEvacuationMethod(guest, cluster, config),
+    ...omitUndefined({
+      lock: guest.lock,
+      mayStop: listMovesOfGuest(context.state(), guest.vmid).some(({ mayStop }) => mayStop === true) || undefined,
+    } as const),
+  }));
+  const failed = remaining.filter(
+    ({ vmid, lock }) => lock !== undefined || listMovesOfGuest(context.state(), vmid).some(({ end }) => end === 'stayed'),
+  );
+  return failed.length > 0 ? failed : remaining.filter(({ method }) => !isShutdownMethod(method));
+}
+
+/** A node that had nothing to install also counts, once the rest of its turn is planned. */
+function isUpgraded(node: string, context: RunContext): boolean {
+  return readTurn(context.state(), node).upgrade === 'done' || hasWave(context.state(), 'after', node);
+}
+
+/** Brings the guests back to a node that has not been upgraded. */
+export async function undoDrain(node: string, context: RunContext): Promise<void> {
+  await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context, 'stop');
+  await waitForRestartedGuestsOrPause(node, context);
+}
+
+/** The guests of an upgraded node return as usual, after it has been verified. */
+export async function undoRebootPreparation(node: string, context: RunContext): Promise<void> {
+  const changes = context.state().temporaryChanges.filter(({ kind }) => kind === 'kernel-trial' || kind === 'noout');
+  await executeRevertSteps(planRevertStepsForNode(node, changes), context, 'stop');
+}

@@ -1,0 +1,30 @@
+/** Finds the guests with which a drain of the timer begins, because they have made an earlier one fail. */
+import { readRecordBeforeRun } from '../../../../engine/records/record-store.ts';
+import type { RunContext } from '../../../../engine/context/run-context.ts';
+import type { GuestFacts } from '../../../../model/guests/guest.ts';
+import { canGoFirst, listStuckGuests } from '../../guest-decisions/drain/drain-retry.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
+import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
+import { listShareServers } from '../../../../gates/disruption/file-servers.ts';
+
+export async function readFirstGuests(node: string, context: RunContext): Promise<readonly GuestFacts[]> {
+  if (context.state().trigger !== 'timer') return [];
+  const [cluster, { config }] = [context.getClusterState(), context.runtime];
+  const record = await readRecordBeforeRun(node, context);
+  return listStuckGuests(node, record?.failedDrain, cluster, config).filter((guest) =>
+    canGoFirst(guest, cluster, config, listShareServers(context.state())),
+  );
+}
+
+/** Returns true if a shutdown that may fail again cannot wait until the reboot, because the drain would restart other guests before it. */
+export async function mustShutDownInDrain(node: string, context: RunContext): Promise<boolean> {
+  const [cluster, { config }] = [context.getClusterState(), context.runtime];
+  const restartsToMove = (guest: GuestFacts): boolean => {
+    const method = chooseEvacuationMethod(guest, cluster, config);
+    return evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, guest.kind);
+  };
+  return (
+    (await readFirstGuests(node, context)).some((guest) => chooseEvacuationMethod(guest, cluster, config) === 'shutdown') &&
+    listActiveGuests(cluster, node).some(restartsToMove)
+  );
+}

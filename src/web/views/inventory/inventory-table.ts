@@ -1,0 +1,171 @@
+/** Renders the table of all nodes, guests and machines. Sorting and filtering use links, so they also work without JavaScript. */
+import { formatScheduleNames } from '../../../model/schedules/schedule-status.ts';
+import { isUnscheduled } from '../../../model/inventory/inventory.ts';
+import type { AssessedRow } from '../../../model/inventory/status.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
+import {
+  buildTableUrl,
+  findSearchedCve,
+  searchRows,
+  selectTablePage,
+  tableFilters,
+  type TableColumn,
+  type TableFilter,
+  type TableSelection,
+} from '../../table-selection.ts';
+import { formatAge, formatRoughDuration, renderBadge, renderSmall } from '../components.ts';
+import { renderCveAnswer } from './cve-answer.ts';
+import { renderMachineLink } from './machine-link.ts';
+import { renderFilters, renderPager, renderSearchForm } from '../table-controls.ts';
+import { getRowTone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
+import { formatKernelPinAge } from '../../../model/kernels/kernel-pin.ts';
+import { listStatusLabels } from '../../../report/updates/overview.ts';
+import { isNoteReported } from '../../../report/status/repeated-problems.ts';
+
+/** The table shows ages, so an open page fetches it again this often even if the inventory has not changed. */
+const maxTableAgeMs = 5 * 60_000;
+
+const filterLabels: readonly (readonly [TableFilter, string])[] = [
+  ['all', 'All'],
+  ['attention', 'Needs attention'],
+  ['security', 'Security'],
+  ['restart', 'Restart'],
+  ['unknown', 'No current data'],
+  ['unsupported', 'Out of support'],
+  ['not-enrolled', 'Not enrolled'],
+];
+
+/**
+ * The table's columns, each with its key, its heading and the sort order after the first click. The stylesheet refers to the columns by
+ * position.
+ */
+const columns: readonly (readonly [TableColumn, string, TableSelection['order']])[] = [
+  ['name', 'Machine', 'asc'],
+  ['status', 'Status', 'asc'],
+  ['release', 'Release', 'asc'],
+  ['updates', 'Updates', 'desc'],
+  ['security', 'Security', 'desc'],
+  ['restart', 'Restart', 'desc'],
+  ['patched', 'Last patched', 'asc'],
+  ['checked', 'Data from', 'asc'],
+  ['next', 'Next run', 'asc'],
+];
+
+/** Returns a text that changes whenever an open page should fetch the table again. */
+export function getInventoryTableVersion(inventory: DisplayedInventory, nowMs: number): string {
+  return inventory.known
+    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${inventory.value.problems.length}-${Math.floor(nowMs / maxTableAgeMs)}`
+    : 'none';
+}
+
+export function renderInventoryTable(inventory: DisplayedInventory, selection: TableSelection, nowMs: number): SafeHtml {
+  const content = inventory.known && inventory.value.rows.length > 0 ? renderContent(inventory.value, selection, nowMs) : emptyHtml;
+  return markup`<section id="inventory" data-version="${getInventoryTableVersion(inventory, nowMs)}">${content}</section>`;
+}
+
+function renderContent(inventory: AssessedInventory, selection: TableSelection, nowMs: number): SafeHtml {
+  const { rows, isRestricted } = inventory;
+  const { q, show, sort, order } = selection;
+  const { cve, words } = findSearchedCve(q);
+  const search = renderSearchForm('/', isRestricted ? 'Search by name' : 'Search name, package, CVE', q, { show, sort, order });
+  // The answer about a CVE ignores the filters, which could hide a machine that still lacks the fix.
+  const filters = cve === undefined ? listFilters(rows, selection) : [];
+  const toolbar = markup`<div class="toolbar"><h2 id="inventory-title">Machines</h2>${renderFilters(filters)}${search}</div>`;
+  const buildPageUrl = (page: number) => buildTableUrl({ ...selection, page });
+  if (cve !== undefined)
+    return markup`${toolbar}${isRestricted ? cvesHiddenNotice : renderCveAnswer(searchRows(rows, words), cve, selection.page, buildPageUrl)}`;
+  const page = selectTablePage(rows, selection);
+  return markup`${toolbar}
+    <div class="table"><table class="inventory" aria-labelledby="inventory-title">
+      <thead><tr>${columns.map((column) => renderColumnHeader(column, selection))}</tr></thead>
+      <tbody>${page.rows.map((row) => renderRow(row, inventory, nowMs))}</tbody></table></div>
+    ${renderPager(page, 'machine', buildPageUrl, formatPagerRemark(inventory, selection))}`;
+}
+
+const cvesHiddenNotice = markup`<p class="note neutral" role="status">A search for a CVE requires Sys.Audit on every node and VM.Audit on every guest.</p>`;
+
+function listFilters(rows: readonly AssessedRow[], selection: TableSelection): Parameters<typeof renderFilters>[0] {
+  return filterLabels.map(([show, label]) => ({
+    label,
+    count: rows.filter(tableFilters[show]).length,
+    href: buildTableUrl({ ...selection, show, page: 1 }),
+    isCurrent: show === selection.show,
+  }));
+}
+
+function formatPagerRemark({ totals: { enrolled, notEnrolled } }: AssessedInventory, { q, show }: TableSelection): string {
+  if (/\bcve-/i.test(q)) return '. Enter a whole CVE id to see the state of its fix.';
+  return q === '' && show === 'all' && notEnrolled > 0 ? `, ${enrolled} of them enrolled` : '';
+}
+
+function renderColumnHeader([sort, label, firstOrder]: (typeof columns)[number], selection: TableSelection): SafeHtml {
+  const isSorted = sort === selection.sort;
+  const order = !isSorted ? firstOrder : selection.order === 'asc' ? 'desc' : 'asc';
+  const state = isSorted ? markup` aria-sort="${selection.order === 'asc' ? 'ascending' : 'descending'}"` : emptyHtml;
+  return markup`<th scope="col"${state}><a data-select href="${buildTableUrl({ ...selection, sort, order, page: 1 })}">${label}</a></th>`;
+}
+
+const notApplicable = markup`<span class="soft">&ndash;</span>`;
+
+function renderRow(assessed: AssessedRow, { areRunsSuspended }: AssessedInventory, nowMs: number): SafeHtml {
+  const { row, needsRestart, dataAsOfMs, kernelPin } = assessed;
+  const [label, detail] = listStatusLabels(assessed);
+  const unknown = row.enrolled ? markup`<span class="soft">unknown</span>` : notApplicable;
+  const renderAge = (atMs: number | undefined) => (atMs === undefined ? notApplicable : formatAge(atMs, nowMs));
+  const cells = [
+    markup`${renderBadge(getRowTone(assessed), label)}${renderSmall(detail)}${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
+    renderRelease(assessed, nowMs) ?? unknown,
+    renderUpdateCount(assessed, unknown),
+    renderSecurityCount(assessed, unknown, nowMs),
+    needsRestart === undefined ? unknown : needsRestart ? markup`<b class="warn">needed</b>` : markup`<span class="soft">no</span>`,
+    renderAge(row.lastPatchedAtMs),
+    renderAge(dataAsOfMs),
+    renderNextRunCell(assessed, areRunsSuspended),
+  ];
+  return markup`<tr><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
+}
+
+function renderNextRunCell({ row, problems = [] }: AssessedRow, areRunsSuspended: boolean): SafeHtml | string {
+  const { enrolled, skipReason, drainedSinceMs, reading, schedules } = row;
+  if (!enrolled) return notApplicable;
+  if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
+  if (skipReason !== undefined)
+    return markup`<b class="warn">skipped</b> ${renderSmall(isNoteReported(problems, row.title, skipReason.why) ? '' : skipReason.why)}`;
+  if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
+  if (areRunsSuspended && row.kind === 'node') return markup`suspended ${renderSmall('until the drain ends')}`;
+  const notes = [
+    ...(schedules === undefined ? [] : [formatScheduleNames(schedules)]),
+    ...(reading?.manualRestartAdvice === undefined ? [] : ['the restart is left to you']),
+  ];
+  return notes.length === 0 ? 'included' : markup`included ${renderSmall(notes.join('; '))}`;
+}
+
+/** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */
+const supportNoticeMs = 180 * 24 * 3_600_000;
+
+function renderRelease({ row: { release }, isOutOfSupport }: AssessedRow, nowMs: number): SafeHtml | undefined {
+  if (release === undefined) return undefined;
+  const { name, supportEndsOn } = release;
+  if (supportEndsOn === undefined || Date.parse(supportEndsOn) - nowMs > supportNoticeMs) return markup`${name}`;
+  return markup`${name} <small class="${isOutOfSupport ? 'bad' : 'warn'}">support ${isOutOfSupport ? 'ended' : 'ends'} ${supportEndsOn}${release.mayHaveEndedEarlier === true ? ' or earlier' : ''}</small>`;
+}
+
+function renderUpdateCount({ row, counts, lastKnownCounts }: AssessedRow, unknown: SafeHtml): SafeHtml {
+  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)}`;
+  const held = row.reading?.heldPackages.length ?? 0;
+  return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)}`;
+}
+
+function renderSecurityCount({ counts, lastKnownCounts }: AssessedRow, unknown: SafeHtml, nowMs: number): SafeHtml {
+  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.security)}`;
+  const { security, securitySinceMs, unclassified } = counts;
+  const count =
+    securitySinceMs === undefined
+      ? markup`${security}`
+      : markup`<b class="bad">${security}</b> <span class="soft">for ${formatRoughDuration(nowMs - securitySinceMs)}</span>`;
+  return markup`${count} ${renderSmall(unclassified === 0 ? '' : `${unclassified} unclassified`)}`;
+}
+
+function renderLastKnownCount(count = 0): SafeHtml {
+  return renderSmall(count === 0 ? '' : `last seen: ${count}`);
+}

@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RunEvent } from '../../../../../src/model/run/event.ts';
+import type { NodeLimit } from '../../../../../src/model/run/node-limit.ts';
+import { PauseError, type PauseCode } from '../../../../../src/model/run/pause.ts';
+import { undoRebootPreparation } from '../../../../../src/stages/pve/rollout/failures/limit-turn.ts';
+import { ChecksBlockedError, createBlockedPause } from '../../../../../src/stages/pve/steps/blocked-pause.ts';
+import { EngineHarness } from '../../../../engine/harness.ts';
+import {
+  buildBlocker,
+  buildChangeEvent,
+  buildLimitEvent,
+  buildStepEvents,
+  buildTurnEnd,
+  createTimerRun,
+  guardSet,
+  nooutSet,
+  obstacle,
+  osdsStopped,
+  stoppedVm,
+} from '../turn-events.ts';
+import { describeFailure, respondToFailure } from '../../../../../src/stages/pve/rollout/failures/failed-turn.ts';
+import { decideFailureResponse } from '../../../../../src/stages/pve/rollout/failures/failure-response.ts';
+
+const db = { vmid: 102, kind: 'qemu', title: 'vm 102 (db)' } as const;
+const buildPause = (code: PauseCode): PauseError => new PauseError(code, { ...obstacle, advice: (retryCommand) => retryCommand });
+const stuck = buildPause('drain.refused');
+const hookFailed = buildPause('hook.failed');
+const unsafe = buildPause('reboot.unsafe');
+const trialFailed = buildPause('trial.failed');
+const noMemory = createBlockedPause([buildBlocker('memory')]);
+const noSpace = createBlockedPause([buildBlocker('root-space')]);
+const upgraded = buildStepEvents('upgrade', 'done');
+const rebootPlanned = buildStepEvents('reboot', 'planned');
+const limited = buildLimitEvent('reboot');
+const patched = buildTurnEnd('pve3');
+const underHa = 'guests: { 102: { ha: {} }, 104: { kind: qemu, name: app, on: pve2 } }';
+const twoGuests = 'guests: { 104: { kind: qemu, name: app, on: pve2 } }';
+
+function failOperation(
+  how: 'live-migration' | 'start' | 'shutdown',
+  more: { isTargetSuspect?: true; mayStop?: true } = {},
+): readonly RunEvent[] {
+  return [
+    { type: 'guest.leaving', ...db, from: 'pve2', to: how === 'shutdown' ? 'pve2' : 'pve3', how },
+    { type: 'guest.stays', ...db, on: 'pve2', detail: 'it failed', ...more },
+  ];
+}
+
+function runGuestHook(exitCode: number): readonly RunEvent[] {
+  const subject = {
+    kind: 'guest',
+    name: 'db',
+    title: db.title,
+    turn: 'pve2',
+    guest: { vmid: 102, kind: 'qemu', node: 'pve2', tags: [] },
+  } as const;
+  return [
+    { type: 'hook.started', hook: 'flush', phase: 'before', subject, command: ['/bin/flush'], timeoutMs: 1000 },
+    { type: 'hook.ended', number: 1, result: { kind: 'exited', exitCode }, output: [], leftovers: [] },
+  ];
+}
+
+async function findNewLimit(error: PauseError, events: readonly RunEvent[], yaml?: string): Promise<NodeLimit | undefined> {
+  const harness = await createTimerRun(events, yaml);
+  harness.events.length = 0;
+  const isLimited = decideFailureResponse(describeFailure(error, 'pve2', harness.context)).kind === 'limit';
+  if (isLimited) await harness.drive(respondToFailure(error, 'pve2', harness.context.getClusterState(), harness.context));
+  const limit = harness.listEvents('warned')[0]?.limit;
+  assert.equal(isLimited, limit !== undefined);
+  return limit;
+}
+
+const refusedByTarget = failOperation('live-migration', { isTargetSuspect: true });
+const cases: readonly (readonly [string, PauseError, readonly RunEvent[], NodeLimit['skips'] | undefined, string?])[] = [
+  ['a silent host', new PauseError('host.silent', obstacle), [], undefined],
+  ['too little memory', noMemory, buildStepEvents('upgrade', 'planned'), 'reboot'],
+  ['too little memory during the upgrade', noMemory, buildStepEvents('upgrade', 'started'), undefined],
+  ['too little memory after the upgrade', noMemory, upgraded, 'reboot'],
+  ['too little memory during the reboot', noMemory, buildStepEvents('reboot', 'started'), undefined],
+  ['too little memory for a skipped node', noMemory, [buildLimitEvent('node')], undefined],
+  ['a full disk', noSpace, rebootPlanned, 'node'],
+  ['a full disk after the upgrade', noSpace, upgraded, undefined],
+  ['a full disk in the second half of the turn', noSpace, [{ type: 'steps.planned', wave: 'after:pve2', steps: [] }], undefined],
+  ['a degraded pool after the upgrade', createBlockedPause([buildBlocker('zfs')]), upgraded, undefined],
+  [
+    'a further blocker on another node',
+    new ChecksBlockedError([buildBlocker('memory'), buildBlocker('memory', 'pve3')], obstacle),
+    [],
+    undefined,
+  ],
+  ['a failed kernel trial', trialFailed, [...upgraded, ...rebootPlanned, nooutSet], 'reboot'],
+  ['an unsafe reboot', unsafe, runGuestHook(1), 'node'],
+  ['an unsafe reboot with its alert set', unsafe, [guardSet], undefined],
+  ['an unsafe reboot with stopped OSDs', unsafe, [osdsStopped], undefined],
+  ['a failed hook of a skipped node', hookFailed, [buildLimitEvent('node')], undefined],
+  ['a failed hook after an upgrade in place', hookFailed, upgraded, undefined],
+  ['a second obstacle after the upgrade', hookFailed, [limited, ...upgraded, ...rebootPlanned], undefined],
+  ["a guest's hook that refuses", hookFailed, runGuestHook(1), 'reboot'],
+  ["a guest's hook that refuses again", hookFailed, [limited, ...runGuestHook(1)], 'node'],
+  ["a failed hook after a guest's has passed", hookFailed, runGuestHook(0), 'node'],
+  ['a second failed drain', stuck, [limited], undefined],
+  ['a migration that fails at its source', stuck, [patched, ...failOperation('live-migration')], 'reboot'],
+  ['a failed migration to an unchanged node', stuck, [buildTurnEnd('pve3', { packages: 0 }), ...refusedByTarget], 'reboot'],
+  ['a failed migration to a patched node', stuck, [patched, ...refusedByTarget], 'node'],
+  ['a failed migration to a rebooted node', stuck, [buildTurnEnd('pve3', { packages: 0, rebooted: true }), ...refusedByTarget], 'node'],
+  ['a failed migration between patched nodes', stuck, [patched, ...upgraded, ...refusedByTarget], 'reboot'],
+  ['a failed start on a patched node', stuck, [patched, ...failOperation('start', { isTargetSuspect: true })], undefined],
+  ['a stuck HA guest on the first node', stuck, [buildTurnEnd('nas', { stage: 'machines' })], 'reboot', underHa],
+  ['a stuck HA guest after a patched node', stuck, [patched], 'node', underHa],
+];
+for (const [what, error, events, expected, yaml] of cases)
+  test(`${what} ${expected === undefined ? 'sets no limit' : `skips the ${expected}`}`, async () => {
+    assert.equal((await findNewLimit(error, events, yaml))?.skips, expected);
+  });
+
+test("a person's run is never limited", async () => {
+  const harness = await EngineHarness.create();
+  assert.equal(decideFailureResponse(describeFailure(stuck, 'pve2', harness.context)).kind, 'pause');
+});
+
+const common = { ...obstacle, nodes: ['pve2'], advice: 'proxroll run --node pve2' };
+const stuckDb = { vmid: 102, method: 'live-migration' };
+
+test('keeps a retry from restarting the same guests for a failed hook', async () => {
+  const restarted = failOperation('shutdown');
+  assert.deepEqual(await findNewLimit(hookFailed, []), { ...common, skips: 'node' });
+  assert.deepEqual(await findNewLimit(hookFailed, restarted), { ...common, skips: 'node', isLasting: true });
+  assert.deepEqual(await findNewLimit(hookFailed, [...restarted, ...runGuestHook(1)], twoGuests), {
+    ...common,
+    skips: 'reboot',
+    stuckGuests: [stuckDb],
+  });
+});
+
+test('blames the guest whose move has failed', async () => {
+  assert.deepEqual(await findNewLimit(stuck, failOperation('live-migration'), twoGuests), {
+    ...common,
+    skips: 'reboot',
+    stuckGuests: [stuckDb],
+  });
+});
+
+test('blames a locked guest', async () => {
+  const limit = await findNewLimit(stuck, [], 'guests: { 104: { kind: qemu, name: app, on: pve2, lock: backup } }');
+  assert.deepEqual(
+    limit?.stuckGuests?.map(({ vmid, lock }) => [vmid, lock]),
+    [[104, 'backup']],
+  );
+});
+
+test('otherwise blames all guests that had yet to move', async () => {
+  const limit = await findNewLimit(stuck, [], `${twoGuests}\nconfig: { guests: { policy: { 104: shutdown } } }`);
+  assert.deepEqual(limit?.stuckGuests, [stuckDb]);
+});
+
+test('waits almost a week before it repeats an ignored shutdown', async () => {
+  const limit = await findNewLimit(stuck, failOperation('shutdown', { mayStop: true }));
+  assert.deepEqual(limit?.stuckGuests, [{ ...stuckDb, mayStop: true }]);
+  assert.match(new Date(limit.notBeforeMs ?? 0).toISOString(), /^2026-03-07T16:00/);
+});
+
+test('calling off a reboot unsets noout, and leaves the guests until the node is verified', async () => {
+  const harness = await createTimerRun(
+    [nooutSet, buildChangeEvent(stoppedVm)],
+    'nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2] } }',
+  );
+  await harness.drive(undoRebootPreparation('pve2', harness.context));
+  assert.deepEqual(harness.context.state().temporaryChanges, [stoppedVm]);
+});
