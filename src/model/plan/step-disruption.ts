@@ -1,6 +1,7 @@
 /**
- * Says whom each kind of step disrupts, for machine steps by their entry in `machine-steps.ts`. `gates/disruption/disrupted-machines.ts` resolves that
- * to a list of machines, and the disruption gate, hooks, silences, the plan, its digest and the web UI's permissions all derive from it.
+ * Says whom each kind of step disrupts, for machine steps by their entry in `machine-steps.ts`. `gates/disruption/disrupted-machines.ts`
+ * resolves that to a list of machines, and the disruption gate, hooks, silences, the plan, its digest and the web UI's permissions all
+ * derive from it.
  */
 import { isMachineStep, getStepStageName, findStepDefinition, type NodeStepKind, type Step } from './step.ts';
 import type { MachineStageName, MachineStepDefinition } from './machine-steps.ts';
