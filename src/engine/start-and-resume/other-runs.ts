@@ -47,7 +47,7 @@ function skipStage(stage: MachinePatchStage, reservation: Reservation): MachineP
       const titles = stage.listConfiguredMachines?.(config, cluster) ?? [];
       return Promise.resolve({ machines: [], skippedMachines: titles.map((subject) => ({ subject, ...reason })) });
     },
-    findSkipReason: () => reason.why,
+    findSkipReason: () => ({ code: 'turn.skipped', headline: reason.why }),
   };
 }
 
