@@ -95,7 +95,7 @@ export async function renderProblemsHtml(): Promise<string> {
     markup`<section id="${code}">
 <h2><code>${code}</code>${/^\d$/.test(code) ? ' (exit code)' : ''}</h2>
 <p>${renderInlineCode(means)}</p>
-${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(fix)}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
+${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(String(fix))}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
 `;
   return markup`<!doctype html>
 <html lang="en">

@@ -12,6 +12,7 @@ import { startWebServer } from './adapters/network/web-server.ts';
 import { createSystemClock } from './adapters/process/system-clock.ts';
 import { createWebUiRequestHandler } from './web/routes.ts';
 import { parseWebUiActionResult } from './web/page-actions.ts';
+import { cmd, rich } from './model/text/rich-text.ts';
 
 /** systemd passes the listening socket as this file descriptor (see sd_listen_fds(3)). */
 const listenFd = 3;
@@ -46,7 +47,7 @@ const requestHandler = createWebUiRequestHandler({
     requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parseWebUiActionResult, (error: Error) => ({
       refused: 'cannot reach the proxroll service that carries out actions from the web UI',
       evidence: error.message,
-      advice: 'run this on the node: proxroll web on',
+      advice: rich`run this on the node: ${cmd`proxroll web on`}`,
     })),
   isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((path) => existsSync(path))),
 });

@@ -39,7 +39,7 @@ export function checkOutdatedCephReported({ facts, journal, world }: RunHistory)
     if (finished.patched.includes(name)) return `${name} is reported as patched, but ${formatCephDaemon(daemon)} runs old code`;
     // A node that the run has skipped needs only its reason. One that it has upgraded needs a note about the missing restart.
     const isUpgraded = turnEnd?.event.type === 'node.done' && turnEnd.event.packages > 0;
-    if (!finished.left.some((line) => line.startsWith(`${name}: `) && (!isUpgraded || /Ceph|reboot/.test(line))))
+    if (!finished.left.some((line) => String(line).startsWith(`${name}: `) && (!isUpgraded || /Ceph|reboot/.test(String(line)))))
       return `${formatCephDaemon(daemon)} runs old code, and the report does not mention ${name}`;
   }
   return undefined;
@@ -98,7 +98,7 @@ export function checkNoOsdLeftStopped({ facts, journal, world }: RunHistory): st
         state !== 'active' &&
         !isRestarting &&
         !isBroken &&
-        !advice.some((text) => new RegExp(`ceph-osd@${id}\\b`).test(text)),
+        !advice.some((text) => new RegExp(`ceph-osd@${id}\\b`).test(String(text))),
     );
   return stopped === undefined ? undefined : `${formatCephDaemon(stopped)} is still stopped`;
 }

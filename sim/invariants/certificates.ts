@@ -22,7 +22,7 @@ export function checkCertificatesIntact({ world, finished, config, journal }: Ru
   const isReported = journal.some(
     ({ event }) =>
       event.type === 'node.done' &&
-      (event.failed === true || event.left.some((note) => /\bkeys?\b/.test(note))) &&
+      (event.failed === true || event.left.some((note) => /\bkeys?\b/.test(String(note)))) &&
       [...unfinished].some((id) => id.includes(`/${event.node}/`)),
   );
   const left = machines.find(({ files }) => [...files.keys()].some((path) => path.includes('.proxroll-')));

@@ -56,7 +56,7 @@ function findUnreportedOutage(
       // Reporting the node as unreachable covers all its guests.
       after?.unreachableNodes?.some((silent) => silent.node === node) === true ||
       // These two fields are free text, in which the guest must be named.
-      left.some((text) => text.startsWith(`${title} `) && /\b(stopped|down|not running)\b/.test(text)) ||
+      left.some((text) => String(text).startsWith(`${title} `) && /\b(stopped|down|not running)\b/.test(String(text))) ||
       new RegExp(`${title}(?!\\d)`).test(after?.uncheckedReason ?? '');
     if (!isReported) return `${title} is not running`;
   }

@@ -29,7 +29,7 @@ export function checkAfterHooksRan({ facts, journal, config }: RunHistory): stri
     if (phase === 'after') open.delete(formatPair(event.environment));
     else if (config.hooks[hook]?.after !== undefined) open.set(formatPair(event.environment), event.environment);
   }
-  const [pair] = [...open].find(([, environment]) => !reported.some((line) => namesAfterHook(line, environment))) ?? [];
+  const [pair] = [...open].find(([, environment]) => !reported.some((line) => namesAfterHook(String(line), environment))) ?? [];
   return pair === undefined ? undefined : `the "before" command of ${pair} started, but its "after" command never did`;
 }
 

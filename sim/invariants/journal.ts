@@ -208,7 +208,7 @@ function isReportedAsLostAtCancellation({ title }: SimGuest, journal: RunHistory
     ({ event }) =>
       event.type === 'run.abandoned' &&
       event.unhealthy?.some(
-        ({ subject, problem }) => subject.startsWith(`${title} (`) && problem.includes('its move was not completed'),
+        ({ subject, problem }) => subject.startsWith(`${title} (`) && String(problem).includes('its move was not completed'),
       ) === true,
   );
 }
@@ -272,10 +272,12 @@ function isReportedAsClosed(
 
 /** Returns the leftovers that the final report lists, or the report of an earlier run that was cancelled. */
 function listReportedLeftovers(journal: RunHistory['journal']): string[] {
-  return journal.flatMap(({ event }) => {
-    if (event.type === 'run.abandoned') return event.outstanding;
-    return event.type === 'run.finished' || event.type === 'node.done' ? event.left : [];
-  });
+  return journal
+    .flatMap(({ event }) => {
+      if (event.type === 'run.abandoned') return event.outstanding;
+      return event.type === 'run.finished' || event.type === 'node.done' ? event.left : [];
+    })
+    .map(String);
 }
 
 function getReportedName(change: TemporaryChange): string {

@@ -51,9 +51,9 @@ export function checkHeldRebootsReported(history: RunHistory): string | undefine
   for (const { name, runningKernel, nextKernel, pinnedKernel } of history.world.nodes) {
     if (!readNodeSettings(name, history).holdsBackReboot || runningKernel === nextKernel || pinnedKernel !== undefined) continue;
     if ((began.only.length > 0 || began.targets !== undefined) && !began.only.includes(name)) continue;
-    const lines = end.left.filter((line) => line.startsWith(`${name}: `));
+    const lines = end.left.filter((line) => String(line).startsWith(`${name}: `));
     if (lines.length === 0) return `${name} has yet to boot kernel ${nextKernel}, but the final report does not list it`;
-    if (end.patched.includes(name) && !lines.some((line) => line.includes(`proxroll run --reboot-only --node ${name}`)))
+    if (end.patched.includes(name) && !lines.some((line) => String(line).includes(`proxroll run --reboot-only --node ${name}`)))
       return `${name} has yet to boot kernel ${nextKernel}, but the final report lacks the command`;
   }
   return undefined;

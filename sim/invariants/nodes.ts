@@ -327,11 +327,13 @@ function findUnpatchedMachine(
         : readMachineUpgrade(name, { world, config });
     // Invariant 21 checks that the approved versions are not among those that an approved run reports as left.
     const isReported =
-      isLimitedByApproval && done.left.some((line) => line.startsWith(`${name}: `) && /approved|updates have appeared/.test(line));
+      isLimitedByApproval &&
+      done.left.some((line) => String(line).startsWith(`${name}: `) && /approved|updates have appeared/.test(String(line)));
     if (upgrade === 'full' && !isRollback && due.length > 0 && !isReported)
       return `${name} is reported as patched, but has ${due.length} packages pending`;
     const isExplained =
-      done.left.some((line) => line.startsWith(`${name}: `) && /reboot|restart/.test(line)) || listReportedAsDamaged(run).includes(name);
+      done.left.some((line) => String(line).startsWith(`${name}: `) && /reboot|restart/.test(String(line))) ||
+      listReportedAsDamaged(run).includes(name);
     const isPinnedBack =
       machine.runningKernel === machine.newestKernel && facts.some(({ event }) => getFaultEffect(event, 'pins-kernel-back')?.node === name);
     if (machine.runningKernel !== machine.nextKernel && !isExplained && !isPinnedBack)

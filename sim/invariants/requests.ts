@@ -75,7 +75,7 @@ function findCancelReportedAsFinished({ kind, fromMs, untilMs }: StandingRequest
 export function checkPausedRunWaits(history: RunHistory): string | undefined {
   const lifecycle = history.journal.filter(({ event }) => event.type.startsWith('run.'));
   for (const { event } of lifecycle)
-    if (event.type === 'run.paused' && (event.headline.trim() === '' || event.advice.trim() === ''))
+    if (event.type === 'run.paused' && (event.headline.trim() === '' || String(event.advice).trim() === ''))
       return `the pause ${event.code} does not say what happened and what to do`;
   const early = [...listDisruptions(history), ...listReturns(history)].find(({ command, decidedAtMs }) => {
     const last = lifecycle.filter(({ atMs }) => atMs <= command.atMs).at(-1);

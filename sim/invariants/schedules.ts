@@ -197,7 +197,7 @@ function findLateRun(runs: readonly Run[], history: RunHistory): string | undefi
 function findBrokenPromise({ timerStarts, journal, processes, endMs }: RunHistory): string | undefined {
   if (timerStarts === undefined) return undefined;
   for (const { atMs, run, event } of journal) {
-    const [, date] = (event.type === 'run.paused' ? /next window, on \w+ ([\d-]+ [\d:]+)/.exec(event.advice) : null) ?? [];
+    const [, date] = (event.type === 'run.paused' ? /next window, on \w+ ([\d-]+ [\d:]+)/.exec(String(event.advice)) : null) ?? [];
     const promised = date === undefined ? undefined : parseDateTime(date);
     if (promised === undefined || !('ms' in promised) || promised.ms + hourMs > endMs) continue;
     const isOvertaken = journal.some(

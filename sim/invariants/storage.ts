@@ -50,7 +50,7 @@ function findUnannouncedPlanMs(node: string, atMs: number, history: RunHistory):
   );
   const last = plans.at(-1);
   const note = last?.plan.nodePlans.find((nodePlan) => nodePlan.node === node)?.note ?? '';
-  return note.includes('stall while the upgrade restarts') ? undefined : (last?.madeAtMs ?? atMs);
+  return String(note).includes('stall while the upgrade restarts') ? undefined : (last?.madeAtMs ?? atMs);
 }
 
 /** Lists the storages that a guest or a machine outside the cluster serves. */

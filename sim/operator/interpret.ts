@@ -1,5 +1,5 @@
 /** Turns printed advice into the actions that each of its options asks for. */
-import { listAdviceCommands } from '../../src/model/text/advice-parts.ts';
+import { findCommandSpans } from '../../src/compat/find-commands.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { joinActions, type AdviceAction, type AdviceActions, type Situation } from './action.ts';
 import { splitIntoChoices } from './advice.ts';
@@ -36,7 +36,7 @@ export function interpretAdvice(situation: Situation): readonly (readonly Interp
 }
 
 function interpretInstruction(text: string, nodes: readonly SimNode[], situation: Situation): AdviceActions {
-  const lines = listAdviceCommands(text).flatMap((command) => command.split(/ && |; /));
+  const lines = findCommandSpans(text).flatMap(({ start, end, isMention }) => (isMention ? [] : text.slice(start, end).split(/ && |; /)));
   const commands = lines.flatMap((line) => nodes.map((node) => interpretCommand(line, node, situation.context)));
   const literal = [...listSettingEdits(text), ...listRouterPolicyEdits(text, situation), ...listRetryOptions(text)];
   const prose = interpretProse(text, situation);

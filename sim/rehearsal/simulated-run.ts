@@ -172,7 +172,7 @@ export function toAgentExit(outcome: RunExecutionResult): AgentExit {
   }
   const postponed = outcome.kind === 'abandoned' ? outcome.state.postponed : undefined;
   // As after a refusal, the way forward is a new run.
-  if (postponed !== undefined) return { kind: 'blocked', ...schedule, blockers: [postponed.headline], advice: postponed.advice };
+  if (postponed !== undefined) return { kind: 'blocked', ...schedule, blockers: [postponed.headline], advice: String(postponed.advice) };
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
   const { code = '', headline = '', advice = '', acceptable = [] } = outcome.state.paused ?? {};
   const drained = findDrainedNode(outcome.state);
@@ -180,7 +180,7 @@ export function toAgentExit(outcome: RunExecutionResult): AgentExit {
     kind: 'paused',
     code,
     headline,
-    advice,
+    advice: String(advice),
     ...(outcome.kind === 'needs-operator' ? { needsOperator: true } : {}),
     ...(drained === undefined ? {} : { drainedNode: drained.node, differences: acceptable.map(({ id }) => id) }),
   };

@@ -19,6 +19,7 @@ import { CommandRefusedError } from './errors/errors.ts';
 import { Exit } from './errors/exit-codes.ts';
 import type { CliActions } from './interfaces.ts';
 import type { CliSession } from './session.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 /**
  * Prints for each schedule whether its plan was sent, and why.
@@ -69,7 +70,7 @@ async function announceNextRun(
   if (await actions.wasRunAnnounced(name, startsMs, status?.isRetry))
     return `${start}; its plan has already been sent, or there was nothing to send`;
   const hold = await actions.readClusterHold(startsMs);
-  if (hold !== undefined) return formatHoldStatus(hold);
+  if (hold !== undefined) return String(formatHoldStatus(hold));
   const blockingRun = await findBlockingRun(actions, name, 'timer');
   const drained = blockingRun?.state && findDrainedNode(blockingRun.state);
   if (drained !== undefined) return `no plan was sent, because ${formatSuspendedRunsNotice(drained.node)}`;
@@ -126,5 +127,5 @@ const noOpenWindowFinding = {
   subject: 'cluster',
   headline: 'no maintenance window is open when the timer starts the run',
   evidence: '',
-  advice: 'change schedule or windows in the configuration, then: proxroll config check',
+  advice: rich`change schedule or windows in the configuration, then: ${cmd`proxroll config check`}`,
 } as const;

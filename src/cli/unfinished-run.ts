@@ -14,6 +14,7 @@ import { withCurrentResumeDate } from '../engine/maintenance-windows/time-left.t
 import { matchRunId } from '../engine/stored-runs/stored-runs.ts';
 import type { RunTrigger } from '../gates/admission/admission.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
+import { cmd, listCommands, rich, type RichText } from '../model/text/rich-text.ts';
 
 /**
  * Returns the most urgent run that has neither finished nor been cancelled.
@@ -40,7 +41,7 @@ export async function findRequestedRun(actions: CliActions, name: string | undef
   const ids = unfinished.map(({ run }) => run);
   const match = matchRunId([...ids].sort(), name);
   if (match.kind === 'one') return unfinished.find(({ run }) => run === match.run);
-  const advice = ids.length === 0 ? 'to see how the last run ended: proxroll status' : `give one of: ${ids.join(', ')}`;
+  const advice = ids.length === 0 ? rich`to see how the last run ended: ${cmd`proxroll status`}` : `give one of: ${ids.join(', ')}`;
   throw new CommandRefusedError(`${toSingleLine(name, 100)} does not name one unfinished run`, '', advice);
 }
 
@@ -101,7 +102,7 @@ export interface BlockingRun {
   readonly state?: RunState;
 }
 
-const resumeOrCancelHint = 'continue it: proxroll resume, or cancel it: proxroll cancel';
+const resumeOrCancelHint = rich`continue it: ${cmd`proxroll resume`}, or cancel it: ${cmd`proxroll cancel`}`;
 
 /** @param schedule - The schedule of the new run, which may begin beside the paused runs of others. */
 export async function findBlockingRun(
@@ -115,13 +116,13 @@ export async function findBlockingRun(
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     const headline = `the journal of run ${error.run} cannot be read`;
-    const advice = 'to see which temporary changes remain and how to undo them, run: proxroll status';
+    const advice = rich`to see which temporary changes remain and how to undo them, run: ${cmd`proxroll status`}`;
     return { finding: { ...lockFindingFields, severity: 'unknown', headline, evidence: error.detail, advice }, exit: Exit.blocked };
   }
   if (state !== undefined && (schedule !== undefined || by === 'drain') && canBePassed(state) && !(await actions.isServiceActive()))
     state = listUnfinished(await actions.readRuns()).find((run) => actions.isHeldUpBy(run, schedule, by === 'timer' ? by : 'operator'));
   if (state === undefined) return undefined;
-  const toBlockingRun = (exit: ExitCode, headline: string, evidence: string, advice: string): BlockingRun => {
+  const toBlockingRun = (exit: ExitCode, headline: string, evidence: string, advice: RichText): BlockingRun => {
     return {
       finding: { ...lockFindingFields, severity: 'blocker', headline: `run ${state.run} ${headline}`, evidence, advice },
       exit,
@@ -131,13 +132,14 @@ export async function findBlockingRun(
   const drained = findDrainedNode(state);
   if (drained !== undefined)
     return { finding: { ...lockFindingFields, severity: 'blocker', ...describeDrainedBlocker(drained) }, exit: Exit.paused, state };
-  if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
+  if (await actions.isServiceActive())
+    return toBlockingRun(Exit.busy, 'is in progress', '', rich`watch it with: ${cmd`proxroll status --follow`}`);
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
   const schedules = state.paused?.code === 'window.closed' ? await actions.readSchedules({ includesOnlySchedule: true }) : undefined;
   const current = withCurrentResumeDate(state, schedules);
   const { headline = 'reason unknown', advice = resumeOrCancelHint } = current.paused ?? {};
-  const cancelHint = mentionsCancelCommand(advice) ? '' : ', or cancel it: proxroll cancel';
-  return { ...toBlockingRun(Exit.paused, 'is paused', headline, `${advice}${cancelHint}`), state: current };
+  const cancelHint = mentionsCancelCommand(advice) ? '' : rich`, or cancel it: ${cmd`proxroll cancel`}`;
+  return { ...toBlockingRun(Exit.paused, 'is paused', headline, rich`${advice}${cancelHint}`), state: current };
 }
 
 /** @throws CommandRefusedError if there is a blocking run. */
@@ -152,7 +154,7 @@ function describeDrainedBlocker({ node }: DrainedNode): Pick<Finding, 'headline'
   return {
     headline: `${node} is drained for manual maintenance`,
     evidence: '',
-    advice: `when the work on ${node} is done: proxroll undrain ${node}`,
+    advice: rich`when the work on ${node} is done: ${cmd`proxroll undrain ${node}`}`,
   };
 }
 
@@ -169,8 +171,8 @@ export function assertNoOtherNodeIsDrained(state: RunState | undefined, undrain:
 }
 
 /** A journal stores the advice of a pause only as text. Earlier releases called the command `abandon`. */
-function mentionsCancelCommand(storedAdvice: string): boolean {
-  return /proxroll (cancel|abandon)/.test(storedAdvice);
+function mentionsCancelCommand(storedAdvice: RichText): boolean {
+  return listCommands(storedAdvice).some((command) => /^proxroll (cancel|abandon)/.test(command));
 }
 
 const lockFindingFields = { check: 'lock', subject: 'cluster' } as const;

@@ -12,5 +12,5 @@ export function getGuestNotMovedReason({ stays, headline }: Extract<RunEvent, { 
 }
 
 export function wasNodeSkippedAfterFailedDrain({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {
-  return givenUp ?? left.some((why) => why.startsWith('given up: '));
+  return givenUp ?? left.some((why) => String(why).startsWith('given up: '));
 }

@@ -7,7 +7,7 @@ import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
 export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload<'warned'>[]): RunEvent {
   if (event.type === 'plan.made') return { ...event, plan: markUpToDateSkips(event.plan) };
   if (event.type === 'node.done')
-    return restoreCauses(event.left.some(isOldUpToDateReason) ? { ...event, upToDate: true } : event, warnings);
+    return restoreCauses(event.left.map(String).some(isOldUpToDateReason) ? { ...event, upToDate: true } : event, warnings);
   if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };
   if (event.type === 'run.abandoned' && event.unfinished !== undefined)
     return { ...event, unfinished: event.unfinished.map((machine) => restoreCauses(machine, warnings)) };

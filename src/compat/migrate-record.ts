@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { guestCopySchema } from '../model/records/guest-copy.ts';
 import { isWorsening, machineRecordSchema, problemKinds, type MachineRecord } from '../model/records/machine-record.ts';
-import { parseAdviceSteps } from '../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../model/text/advice-steps.ts';
+import { markOldAdvice } from './old-advice.ts';
 
 const optionalText = z.string().optional();
 const repairedRun = z.object({ run: z.string(), title: z.string(), removedByRun: z.array(z.string()).optional() });
@@ -25,12 +26,14 @@ export const oldRecordSchema = machineRecordSchema
     const notes = problems.flatMap(({ copyNotes }) => copyNotes);
     const omitNotes = (whole: string): string => notes.reduce((kept, { text }) => kept.replace(`; ${text}`, ''), whole);
     const copies = marked.map(({ heldFor: _heldFor, precedes: _precedes, ...copy }) => {
-      const advice = [...new Set(notes.flatMap((note) => (note.copy === copy.name ? note.text : [])))].flatMap(parseAdviceSteps);
+      const advice = [...new Set(notes.flatMap((note) => (note.copy === copy.name ? note.text : [])))]
+        .map(markOldAdvice)
+        .flatMap(toAdviceSteps);
       return { ...copy, ...(advice.length === 0 ? {} : { advice }), problemSinceMs: problems.find(({ kind }) => kind === 'copy')?.sinceMs };
     });
     const base = { ...rest, copies, copyBeforeRestart: marked.find(({ heldFor }) => heldFor === 'restart')?.name };
     return problems.reduce<MachineRecord>((record, { kind, summary, remedy, sinceMs, run, schedule, isOfCommand, repair }) => {
-      const fault = { cause: omitNotes(summary), advice: parseAdviceSteps(omitNotes(remedy)), sinceMs };
+      const fault = { cause: omitNotes(summary), advice: toAdviceSteps(markOldAdvice(omitNotes(remedy))), sinceMs };
       const held = marked.filter(({ heldFor, precedes }) => heldFor === 'failure' || precedes === 'failure' || precedes === kind);
       const turn = { ...fault, run, copies: kind === 'unpatched' ? [] : held.flatMap(({ name }) => name ?? []) };
       if (kind === 'copy') return record;

@@ -10,6 +10,7 @@ import { posixQuoteAll } from '../model/text/posix-quote.ts';
 import { escapeLikeHtml, redactArguments, type Redact } from '../model/text/redact.ts';
 import { createArgvMask, createShellCodeMask } from '../model/secrets/echoed-arguments.ts';
 import { describeArgv, describeShellCode, describeUrl, hashText, toPublicArgv } from '../model/secrets/public-form.ts';
+import { isRichText, replaceInText } from '../model/text/rich-text.ts';
 
 /** Matches the JSON of every document that can be the first to hold a command or a query. */
 const privateTextPattern =
@@ -55,7 +56,7 @@ export class OldDocumentMask {
   #maskFields(value: unknown, name: string): unknown {
     if (isTextList(value)) return this.#maskList(value, name);
     if (Array.isArray(value)) return value.map((item: unknown) => this.#maskFields(item, name));
-    if (typeof value !== 'object' || value === null) return value;
+    if (typeof value !== 'object' || value === null || isRichText(value)) return value;
     if (name === 'hooks') return this.#maskHook(value as PlannedHook);
     if (name === 'updateCommand') return this.#maskUpdateCommand(value as PlannedUpdateCommand);
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.#maskFields(item, key)]));
@@ -111,10 +112,10 @@ export class OldDocumentMask {
 
   #maskProse(value: unknown, name: string): unknown {
     if (Array.isArray(value)) return value.map((item: unknown) => this.#maskProse(item, name));
-    if (typeof value === 'object' && value !== null)
+    if (typeof value === 'object' && value !== null && !isRichText(value))
       return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.#maskProse(item, key)]));
     const isProse = proseFields.has(name) || name === 'plannedWork' || name === 'problem';
-    return typeof value === 'string' && isProse ? this.#maskSentence(value) : value;
+    return isRichText(value) && isProse ? replaceInText(value, (text) => this.#maskSentence(text)) : value;
   }
 
   #maskSentence(text: string): string {

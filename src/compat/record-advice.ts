@@ -5,8 +5,9 @@
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { formatDoubtAdvice } from '../model/records/open-problems.ts';
 import type { Fault, UnverifiedTurn } from '../model/records/turn-facts.ts';
-import { formatAdviceLine, parseAdviceSteps } from '../model/text/advice-steps.ts';
+import { formatAdviceLine, toAdviceSteps } from '../model/text/advice-steps.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 /** A quotation follows a colon, or a parenthesis other than that of a guest's title. */
 const quotationPattern = /: |(?<!\b(?:vm|ct) \d+) \(/;
@@ -15,11 +16,12 @@ export function distrustOldAdvice(record: MachineRecord): MachineRecord {
   const distrust = <T extends Fault & Partial<UnverifiedTurn>>(fault: T): T => {
     const { code, cause, advice, verdict, isLate, isLost } = fault;
     if ((code ?? isLate ?? isLost) !== undefined || !quotationPattern.test(cause)) return fault;
-    const generic = verdict === 'doubtful' ? formatDoubtAdvice(`${record.guest?.vmid ?? record.title}`) : 'fix that, then: proxroll run';
-    const old = formatAdviceLine(advice);
-    return old === '' || old === generic
+    const generic =
+      verdict === 'doubtful' ? formatDoubtAdvice(`${record.guest?.vmid ?? record.title}`) : rich`fix that, then: ${cmd`proxroll run`}`;
+    const old = String(formatAdviceLine(advice));
+    return old === '' || old === String(generic)
       ? fault
-      : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: parseAdviceSteps(generic) };
+      : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: toAdviceSteps(generic) };
   };
   return { ...record, ...omitUndefined({ unverified: record.unverified?.map(distrust), unfinished: record.unfinished?.map(distrust) }) };
 }

@@ -5,6 +5,7 @@
 import type { RunEventPayload } from '../model/run/event.ts';
 import { toNoteFields, toRemark, type Cause, type TurnNotes, type CauseCode } from '../model/run/cause.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
+import { markOldAdvice } from './old-advice.ts';
 
 type Warning = Pick<RunEventPayload<'warned'>, 'headline' | 'advice' | 'isDoubt'>;
 
@@ -29,7 +30,7 @@ const copyNotePatterns: readonly RegExp[] = [
 export function restoreCauses<T extends TurnNotes>(notes: T, warnings: readonly Warning[]): T {
   if (notes.causes !== undefined) return notes;
   const causes: Cause[] = [];
-  for (const note of notes.left) causes.push(parseCopyNote(note, causes.at(-1)?.copy) ?? parseOldNote(note, warnings));
+  for (const note of notes.left.map(String)) causes.push(parseCopyNote(note, causes.at(-1)?.copy) ?? parseOldNote(note, warnings));
   return { ...notes, ...toNoteFields(causes) };
 }
 
@@ -39,18 +40,18 @@ export function parseOldNote(note: string, warnings: readonly Warning[] = []): C
     return { code: warning.isDoubt === true ? 'turn.doubtful' : 'work.remaining', headline: warning.headline, advice: warning.advice };
   const [headline = '', advice, ...more] = note.split('; next: ');
   const [code] = advisedNotes.find(([, pattern]) => pattern.test(headline)) ?? [];
-  return code === undefined || advice === undefined || more.length > 0 ? toRemark(note) : { code, headline, advice };
+  return code === undefined || advice === undefined || more.length > 0 ? toRemark(note) : { code, headline, advice: markOldAdvice(advice) };
 }
 
 function parseCopyNote(note: string, previousCopy: string | undefined): Cause | undefined {
   if (previousCopy !== undefined && /^that (backup|copy) /.test(note)) return { code: 'copy.kept', headline: note, copy: previousCopy };
   if (previousCopy !== undefined && note.startsWith('to keep the copy '))
-    return { code: 'copy.kept', headline: '', advice: note, copy: previousCopy };
+    return { code: 'copy.kept', headline: '', advice: markOldAdvice(note), copy: previousCopy };
   const parts = copyNotePatterns.find((pattern) => pattern.test(note))?.exec(note)?.groups;
   if (parts === undefined) return undefined;
   const { headline = '', evidence, precondition, advice, copy } = parts;
   const preconditions = precondition === undefined ? undefined : [precondition];
-  return { code: 'copy.kept', headline, ...omitUndefined({ evidence, preconditions, advice, copy }) };
+  return { code: 'copy.kept', headline, ...omitUndefined({ evidence, preconditions, advice: advice && markOldAdvice(advice), copy }) };
 }
 
 /** A run that an earlier release has paused may still have to record these notes. */

@@ -59,6 +59,7 @@ import { getNodeSettings } from '../config/node-settings.ts';
 import { findRebootRemedy } from '../stages/pve/plan/reboot-decision.ts';
 import type { PatchHistory } from '../stages/os-patching/inspection/withhold-updates.ts';
 import { packageManagerDrivers, findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
+import type { RichText } from '../model/text/rich-text.ts';
 
 export interface InspectionContext {
   readonly runtime: Runtime;
@@ -224,7 +225,7 @@ async function inspectGuestOrMachine(
   return { patchStatus, row: addCveFixesToRow({ ...row, reading }, fixes, machine.guest?.kind === 'lxc') };
 }
 
-function describeManualRestart(reasons: QueryResult<readonly string[]>, advice: string): Pick<UpdateReading, 'manualRestartAdvice'> {
+function describeManualRestart(reasons: QueryResult<readonly string[]>, advice: RichText): Pick<UpdateReading, 'manualRestartAdvice'> {
   return reasons.known && reasons.value.length > 0 ? { manualRestartAdvice: advice } : {};
 }
 

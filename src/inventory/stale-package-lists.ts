@@ -10,6 +10,7 @@ import { isSkippedAsUpToDate, type Plan } from '../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../model/plan/update-command.ts';
 import type { Finding } from '../model/run/finding.ts';
 import { listInventoryTargets } from './targets.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 interface PlanWithFindings {
   readonly cluster: ClusterState;
@@ -42,7 +43,7 @@ export async function flagStalePackageLists({ ports, config }: Runtime, planned:
     }),
   );
   const stale = new Map(checked.flat());
-  const advice = 'refresh the lists: proxroll updates --refresh';
+  const advice = rich`refresh the lists: ${cmd`proxroll updates --refresh`}`;
   const skippedMachines = plan.skippedMachines.map((skipped) => {
     const why = isSkippedAsUpToDate(skipped) ? stale.get(skipped.subject) : undefined;
     return why === undefined ? skipped : { subject: skipped.subject, why: `its updates are unknown, because ${why}`, remedy: advice };

@@ -17,6 +17,7 @@ import { skipGuestsWithoutBackup } from '../stages/os-patching/backup/required-b
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine/machine.ts';
 import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 /** A machine that belongs in the inventory. `row` holds what is known about it without contacting it. */
 export type InventoryTarget = { readonly row: InventoryRow } & (
@@ -75,7 +76,7 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
 
 const notEnrolledReason: SkipReason = {
   why: 'it is not enrolled for patching',
-  remedy: 'to see what to add to the configuration, run: proxroll guests',
+  remedy: rich`to see what to add to the configuration, run: ${cmd`proxroll guests`}`,
 };
 
 function buildMachineRow(name: string): InventoryRow {

@@ -116,7 +116,7 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
     const { level, text } = describeWave(event, state, formatStepName);
     return { level, text: toSingleLine(text) };
   }
-  if (event.type === 'run.finished') return formatRunEvent({ ...event, left: summarizeFailures(event.left, state) }, state);
+  if (event.type === 'run.finished') return formatRunEvent({ ...event, left: summarizeFailures(event.left.map(String), state) }, state);
   if (event.type !== 'run.paused') return formatRunEvent(event, state);
   const machine = event.step === undefined ? undefined : state.steps.get(event.step)?.step.node;
   return { level: getPauseLevel(event), text: toSingleLine(describePause(event, machine)) };
@@ -233,7 +233,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'node.done': {
       const away = state.temporaryChanges.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
       const result = getFinalMachineResult(event, state);
-      const remaining = result.remaining.map((note) => replaceLeadingName(note, event.node));
+      const remaining = result.remaining.map((note) => replaceLeadingName(String(note), event.node));
       const text = `${event.node}: ${formatMachineResult({ ...result, remaining })}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
@@ -253,7 +253,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         ...summarizeCveResults(event.cves),
         ...formatGuestDowntimes(state),
       ].join('; ');
-      const text = `run ${getRunOutcome({ ...state, phase: 'finished' })}: ${results}${formatRemainingMachineWork(event.left.map(omitRepeatedName))}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
+      const text = `run ${getRunOutcome({ ...state, phase: 'finished' })}: ${results}${formatRemainingMachineWork(event.left.map(String).map(omitRepeatedName))}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // The final line is a warning only if the run leaves something unhealthy or unreverted. Machines that failed to patch were already
       // logged.
       const needsAttention =

@@ -3,6 +3,7 @@ import { getGuestCliTool, type GuestKind } from './guests/guest.ts';
 import { stripArchitecture, type PackageChange } from './packages/package-set.ts';
 import { knownValue, mapQueryResult, type QueryResult } from './query-result.ts';
 import { formatShortList } from './text/format.ts';
+import { cmd, rich, type RichText } from './text/rich-text.ts';
 
 /**
  * Returns why a node, guest or machine needs a restart. The list is empty if it needs none.
@@ -44,13 +45,13 @@ export function selectInstalledFixes(unusedFixes: readonly string[], installed: 
   return unusedFixes.filter((name) => names.has(name));
 }
 
-export function formatNodeRebootCommand(node: string): string {
-  return `proxroll run --reboot-only --node ${node}`;
+export function formatNodeRebootCommand(node: string): RichText {
+  return cmd`proxroll run --reboot-only --node ${node}`;
 }
 
 /** Returns the command for a guest or machine that proxroll may restart. */
-export function formatStageRestartCommand(stage: string): string {
-  return `proxroll run --reboot-only --stage ${stage}`;
+export function formatStageRestartCommand(stage: string): RichText {
+  return cmd`proxroll run --reboot-only --stage ${stage}`;
 }
 
 /** The reason that plans store for a restart which nothing but the configuration asks for. */
@@ -60,6 +61,8 @@ export const rebootAlwaysReason = 'reboot: always';
 export function formatManualRestartAdvice(
   machine: string,
   guest: { readonly kind: GuestKind; readonly vmid: number; readonly node: string } | undefined,
-): string {
-  return guest === undefined ? `on ${machine}: systemctl reboot` : `on ${guest.node}: ${getGuestCliTool(guest.kind)} reboot ${guest.vmid}`;
+): RichText {
+  return guest === undefined
+    ? rich`on ${machine}: ${cmd`systemctl reboot`}`
+    : rich`on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} reboot ${guest.vmid}`}`;
 }

@@ -6,6 +6,7 @@ import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatProblemAge } from '../report/status/open-problems.ts';
 import type { Alert, AlertChanges } from './alerts.ts';
 import { addNotificationFact } from './message-facts.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 type Origin = Pick<NotificationMessage, 'cluster' | 'host'>;
 
@@ -40,7 +41,7 @@ export function buildAlertNotifications(
         severity: isOpen ? severity : 'info',
         outcome: `${outcome}${formatRemaining(alerts)}`,
         ...(second === undefined ? {} : { news: `${outcome} of ${formatSubjects(alerts)}${formatRemaining(alerts)}` }),
-        text: 'To see all open problems, run: proxroll status',
+        text: rich`To see all open problems, run: ${cmd`proxroll status`}`,
         facts,
         ...(facts.length > maxBriefAlerts ? { brief: facts.slice(0, maxBriefAlerts) } : {}),
         followsUp: listAlarms(alerts),

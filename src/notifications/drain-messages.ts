@@ -11,6 +11,7 @@ import { formatDateTime } from '../report/terminal/time-format.ts';
 import { getNotificationRunFields, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import type { ReminderOccasion } from './run-listener.ts';
 import { describeLostJournal, formatOrphanedDrainAdvice, type OrphanedDrain } from '../model/run/orphaned-drain.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 /** Builds the notification that the node is empty and safe to work on. */
 export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus, atMs: number): NotificationMessage {
@@ -62,7 +63,7 @@ export function buildOrphanedDrainReminderNotification(cluster: string, drain: O
     outcome: `${node} is still drained`,
     text: formatReminderText(node, sinceMs, atMs),
     code: 'lock',
-    facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', `on ${host}, ${formatOrphanedDrainAdvice(node)}`]),
+    facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', rich`on ${host}, ${formatOrphanedDrainAdvice(node)}`]),
   };
 }
 
@@ -77,7 +78,7 @@ export function buildOrphanedDrainReleaseNotification(cluster: string, drain: Or
     severity: 'warning',
     outcome: `${drain.node} was released without verifying it`,
     text: 'Scheduled runs patch the nodes again. Whatever the drain changed must be undone by hand.',
-    facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', 'proxroll check']),
+    facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', cmd`proxroll check`]),
     followsUp: [{ kind, severity }],
   };
 }
@@ -92,5 +93,5 @@ function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {
 
 function buildNextStepFact(state: RunState, { node }: DrainStatus): NameValuePair {
   const advice = isPausedForMaintenance(state) ? undefined : state.paused?.advice;
-  return ['next', advice ?? `when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`];
+  return ['next', advice ?? rich`when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`];
 }

@@ -14,13 +14,13 @@ import {
 import type { MailReceiver } from '../model/notifications/receiver.ts';
 import type { MailMessage } from '../ports/mail.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
-import type { AdvicePart } from '../model/text/advice-parts.ts';
 import { isDestructiveCommand } from '../model/text/destructive-commands.ts';
 import { splitFact, splitText } from './message-parts.ts';
+import type { TextPart } from '../model/text/rich-text.ts';
 
 interface MailSection {
   readonly name: string;
-  readonly parts: readonly AdvicePart[];
+  readonly parts: readonly TextPart[];
 }
 
 /** Encoding enlarges an attachment by more than a third, and mail servers commonly limit a message to 10 MB. */
@@ -66,7 +66,7 @@ function formatTextBody({ text, run }: NotificationMessage, sections: readonly M
   );
 }
 
-function formatTextParts(parts: readonly AdvicePart[]): string {
+function formatTextParts(parts: readonly TextPart[]): string {
   return parts.map(({ kind, text }, index) => `${kind === 'command' ? '    ' : index === 0 ? '' : '  '}${text}`).join('\n');
 }
 
@@ -116,7 +116,7 @@ function renderEmailHtml(message: NotificationMessage, sections: readonly MailSe
 }
 
 /** A long command wraps on the screen, but is still copied as one line. */
-function renderParts(parts: readonly AdvicePart[]): string {
+function renderParts(parts: readonly TextPart[]): string {
   const style = 'margin:4px 0 8px;padding:6px 8px;font:13px/1.4 ui-monospace,Menlo,Consolas,monospace;white-space:pre-wrap;color:#1b1f24;';
   return parts
     .map(({ kind, text }) => {
@@ -129,7 +129,7 @@ function renderParts(parts: readonly AdvicePart[]): string {
     .join('');
 }
 
-function buildFooter({ host, atMs, run, facts }: NotificationMessage, attachmentNote: string): readonly AdvicePart[] {
+function buildFooter({ host, atMs, run, facts }: NotificationMessage, attachmentNote: string): readonly TextPart[] {
   const text = `proxroll on ${host}, ${formatDateTime(atMs)}${attachmentNote === '' ? '' : `; ${attachmentNote}`}`;
   if (run === undefined || facts.some(({ name }) => name === 'report')) return [{ kind: 'prose', text }];
   return [

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { getPlanPagePath, getWebUiUrl } from '../model/network/address.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { pluralize } from '../model/text/format.ts';
-import { toSingleLine } from '../model/text/untrusted-text.ts';
+import { toSingleLineText, toSingleLine } from '../model/text/untrusted-text.ts';
 import type { NotificationMessage, NotificationFact, NotificationLink } from '../model/notifications/message.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
@@ -12,11 +12,12 @@ import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/
 import { listGuestsStoppedByRun, getMachineResult, formatMachineResult } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { isChangeInPlace } from '../model/run/temporary-change.ts';
+import { cmd, listDistinctTexts, rich, type RichText } from '../model/text/rich-text.ts';
 
-export type NameValuePair = readonly [name: string, value: string];
+export type NameValuePair = readonly [name: string, value: RichText];
 
 export function toNotificationFacts(...pairs: readonly NameValuePair[]): readonly NotificationFact[] {
-  return pairs.map(([name, value]) => ({ name: toSingleLine(name), value: toSingleLine(value) === '' ? '-' : toSingleLine(value) }));
+  return pairs.map(([name, value]) => ({ name: toSingleLine(name), value: toSingleLineText(value) || '-' }));
 }
 
 /**
@@ -79,7 +80,7 @@ export function summarizeMachineResultNotificationFacts(state: RunState): readon
 export function listTemporaryChangeNotificationFacts(state: RunState): readonly NameValuePair[] {
   return state.temporaryChanges.filter(isChangeInPlace).map((change) => {
     const { what, byHand } = getTemporaryChangeStatus(change, state);
-    return ['temporary change', `${what}; by hand: ${byHand}`];
+    return ['temporary change', rich`${what}; by hand: ${byHand}`];
   });
 }
 
@@ -98,7 +99,7 @@ export function summarizeTemporaryChangeNotificationFacts(state: RunState): read
     ...others,
     [
       'temporary change',
-      `${pluralize(titles.length, 'guest')}: ${formatTruncatedList(titles)}; to restore them by hand, see: proxroll changes`,
+      rich`${pluralize(titles.length, 'guest')}: ${formatTruncatedList(titles)}; to restore them by hand, see: ${cmd`proxroll changes`}`,
     ],
   ];
 }
@@ -106,8 +107,8 @@ export function summarizeTemporaryChangeNotificationFacts(state: RunState): read
 /** Merges the name-value pairs that have the same value into one pair that lists all their names. */
 export function mergeNotificationFactsByValue(pairs: readonly NameValuePair[]): readonly NameValuePair[] {
   const names = new Map<string, string[]>();
-  for (const [name, value] of pairs) names.set(value, [...(names.get(value) ?? []), name]);
-  return [...names].map(([value, all]) => [formatTruncatedList(all), value]);
+  for (const [name, value] of pairs) names.set(String(value), [...(names.get(String(value)) ?? []), name]);
+  return listDistinctTexts(pairs.map(([, value]) => value)).map((value) => [formatTruncatedList(names.get(String(value)) ?? []), value]);
 }
 
 export function listGuestsDownNotificationFacts(state: RunState): readonly NameValuePair[] {
@@ -129,7 +130,7 @@ export function addNotificationLinks(message: NotificationMessage, web: string |
   const { code, run, host } = message;
   const page = web === undefined || !hasPage ? undefined : buildPageLink(message, getWebUiUrl(web));
   const withReport = hasReport(message)
-    ? addNotificationFact(message, { name: 'report', value: page?.url ?? `on ${host}: proxroll report ${run ?? ''}` })
+    ? addNotificationFact(message, { name: 'report', value: page?.url ?? rich`on ${host}: ${cmd`proxroll report ${run ?? ''}`}` })
     : message;
   if (web === undefined) return withReport;
   const links = [

@@ -1,6 +1,7 @@
 /** The outbox holds each message, once for each receiver, until it has arrived there. These rules bound it. */
 import { notificationSeverities, type NotificationKind, type NotificationMessage } from '../model/notifications/message.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
+import { rich } from '../model/text/rich-text.ts';
 
 export interface OutboxEntry {
   readonly id: string;
@@ -49,5 +50,5 @@ export function isUnclaimed({ claimedAtMs }: OutboxEntry, nowMs: number): boolea
 
 export function markAsDelayed(message: NotificationMessage): NotificationMessage {
   const note = `This message of ${formatDateTime(message.atMs)} could not be delivered earlier, and may be out of date.`;
-  return { ...message, text: message.text === '' ? note : `${note} ${message.text}` };
+  return { ...message, text: message.text === '' ? note : rich`${note} ${message.text}` };
 }

@@ -25,7 +25,7 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
   const affected = listAffectedGuests(state, step.node, early?.stopping ?? []);
   const condition = early?.condition ?? getRecordedCondition(state, step);
   const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
-  const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
+  const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(String(value), maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
   return {
     ...getNotificationRunFields(state, atMs),

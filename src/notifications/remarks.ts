@@ -31,7 +31,7 @@ export function listRemarks(state: RunState): readonly Remark[] {
       .map(({ subject, why }) => ({ subject, topic: 'skipped', text: why })),
     ...state.nodesDone.flatMap((turn) => {
       const topic = hasTurnFailed(turn) ? 'failed' : wasTurnSkipped(turn, state) ? 'skipped' : waitingWorkTopic;
-      return listRemainingMachineWork(turn).map((text) => ({ subject: turn.node, topic, text }));
+      return listRemainingMachineWork(turn).map((text) => ({ subject: turn.node, topic, text: String(text) }));
     }),
     ...listFinalCheckRemarks(state),
     ...listWarningRemarks(state),
@@ -53,9 +53,9 @@ function listFinalCheckRemarks({ after }: RunState): readonly Remark[] {
   return [
     ...displacedGuests
       .filter((guest) => !needsNoAction(guest))
-      .map((guest) => ({ subject: guest.title, topic: 'displaced', text: formatUnexpectedGuestState(guest) })),
+      .map((guest) => ({ subject: guest.title, topic: 'displaced', text: String(formatUnexpectedGuestState(guest)) })),
     ...unreachableNodes.map(({ node }) => ({ subject: node, topic: 'unreachable', text: 'it does not answer any more' })),
-    ...unresponsive.map(({ subject, problem }) => ({ subject, topic: 'unresponsive', text: problem })),
+    ...unresponsive.map(({ subject, problem }) => ({ subject, topic: 'unresponsive', text: String(problem) })),
     ...(uncheckedReason === undefined ? [] : [{ subject: 'guests', topic: 'unchecked', text: 'some could not be checked' }]),
   ];
 }

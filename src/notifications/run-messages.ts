@@ -48,7 +48,8 @@ import { getRunOutcome, hasRunFailures } from '../engine/outcome/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { formatScheduleOption } from '../model/schedules/run-schedule.ts';
 import { listRemarks } from './remarks.ts';
-import { parseAdviceSteps } from '../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../model/text/advice-steps.ts';
+import { cmd, joinText, rich, type RichText } from '../model/text/rich-text.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
@@ -75,7 +76,7 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         ...getNotificationRunFields(state, at),
         ...getPauseAlarm(event.code),
         outcome: formatRunOutcome(state),
-        text: `The run is paused and is waiting for ${describePauseWaitCondition(event.code)}. For details, run: proxroll explain ${event.code}`,
+        text: rich`The run is paused and is waiting for ${describePauseWaitCondition(event.code)}. For details, run: ${cmd`proxroll explain ${event.code}`}`,
         code: event.code,
         ...buildFullAndBriefNotificationFacts(
           [
@@ -210,15 +211,19 @@ export function buildRunBlockedNotification(
     ...base,
     severity: 'error',
     outcome: `not started: ${blockers[0]?.headline ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
-    text: `Nothing was changed. To see all problems, run: ${origin.schedule === undefined ? 'proxroll check' : `proxroll check --schedule ${origin.schedule}`}`,
+    text: rich`Nothing was changed. To see all problems, run: ${origin.schedule === undefined ? cmd`proxroll check` : cmd`proxroll check --schedule ${origin.schedule}`}`,
     code: blockers[0]?.check ?? '3',
     facts: blockers.slice(0, 12).flatMap(toBlockerFacts),
   };
 }
 
 function toBlockerFacts({ subject, headline, evidence, advice }: Finding): readonly NotificationFact[] {
-  const join = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');
-  const steps = [{ text: join(headline, evidence) }, ...parseAdviceSteps(advice)];
+  const join = (...parts: readonly RichText[]): RichText =>
+    joinText(
+      parts.filter((part) => part !== ''),
+      '; ',
+    );
+  const steps = [{ text: String(join(headline, evidence)) }, ...toAdviceSteps(advice)];
   return toNotificationFacts([subject, join(headline, evidence, advice)]).map((fact) => ({ ...fact, steps }));
 }
 
@@ -241,7 +246,10 @@ export function buildMissedStartNotification(
 }
 
 function listCatchUpFacts(schedules: readonly string[]): readonly NameValuePair[] {
-  return schedules.map((name) => [`if ${name} has missed its start`, `run it afterwards: proxroll run${formatScheduleOption(name)}`]);
+  return schedules.map((name) => [
+    `if ${name} has missed its start`,
+    rich`run it afterwards: ${cmd`proxroll run${formatScheduleOption(name)}`}`,
+  ]);
 }
 
 /** Adds to the notification about a pause which schedules cannot start until that run has ended. */
@@ -252,7 +260,7 @@ export function addHeldUpSchedules(
 ): NotificationMessage {
   const names = run === undefined ? [] : schedules.filter((name) => isScheduleHeldUp(name, run));
   if (run === undefined || names.length === 0) return message;
-  return addNotificationFact(message, { name: 'holds up', value: `${formatScheduleNames(names)}; ${getHoldUpAdvice(run)}` });
+  return addNotificationFact(message, { name: 'holds up', value: rich`${formatScheduleNames(names)}; ${getHoldUpAdvice(run)}` });
 }
 
 /** Builds the notification that schedules are due, but the previous run is waiting for its next maintenance window. */
@@ -271,7 +279,7 @@ export function buildHeldUpByWindowNotification(
     code: 'window.closed',
     facts: toNotificationFacts(
       ['next', state.paused?.advice ?? ''],
-      ['or cancel it with', 'proxroll cancel'],
+      ['or cancel it with', cmd`proxroll cancel`],
       ...listCatchUpFacts(schedules),
     ),
   };
@@ -297,7 +305,7 @@ export function buildStillPausedNotification(
     facts: toNotificationFacts(
       ['seen', evidence],
       ['next', advice],
-      ['or cancel it with', 'proxroll cancel'],
+      ['or cancel it with', cmd`proxroll cancel`],
       ...listCatchUpFacts(heldUp),
       ...summarizeTemporaryChangeNotificationFacts(state),
     ),
@@ -308,14 +316,18 @@ const failureWordings = {
   resumable: {
     outcome: 'the run was interrupted by an error',
     text: 'Operations that had already started continue on the nodes. The run can be resumed where it stopped.',
-    next: 'run: proxroll resume',
+    next: rich`run: ${cmd`proxroll resume`}`,
   },
   'not-started': { outcome: 'not started because of an error', text: 'No run was started.', next: 'fix the cause and try again' },
-  'not-resumable': { outcome: 'the service ended with an error', text: '', next: 'see what became of the run: proxroll status' },
+  'not-resumable': {
+    outcome: 'the service ended with an error',
+    text: '',
+    next: rich`see what became of the run: ${cmd`proxroll status`}`,
+  },
   killed: {
     outcome: 'the service was killed',
     text: 'No run was active. A run that was about to begin or resume is not started again, unless the timer was starting it.',
-    next: 'see the last run: proxroll status',
+    next: rich`see the last run: ${cmd`proxroll status`}`,
   },
 } as const;
 
@@ -335,7 +347,7 @@ export function buildRunFailedNotification(
     outcome,
     text,
     code: '1',
-    facts: toNotificationFacts(['seen', why], ['next', `check the log (journalctl -u proxroll), then ${next}`]),
+    facts: toNotificationFacts(['seen', why], ['next', rich`check the log (${cmd`journalctl -u proxroll`}), then ${next}`]),
   };
 }
 
@@ -378,7 +390,7 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
   };
 }
 
-function buildHandoverMessage(state: RunState, node: string, outstanding: readonly string[], atMs: number): NotificationMessage {
+function buildHandoverMessage(state: RunState, node: string, outstanding: readonly RichText[], atMs: number): NotificationMessage {
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'abandoned',
@@ -395,7 +407,7 @@ function buildHandoverMessage(state: RunState, node: string, outstanding: readon
 function buildPostponedMessage(
   state: RunState,
   { code, evidence, advice }: Postponement,
-  outstanding: readonly string[],
+  outstanding: readonly RichText[],
   atMs: number,
 ): NotificationMessage {
   return {
@@ -424,12 +436,15 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     const packages = `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
     return [
       node,
-      [
-        state.rollback === undefined ? packages : `back to ${formatRollbackTarget(state.rollback)}`,
-        rebootReasons.length === 0 ? 'no reboot expected' : `reboot: ${rebootReasons.join('; ')}`,
-        ...(cephDaemons.length === 0 ? [] : [`Ceph restarts: ${formatCephDaemons(cephDaemons)}`]),
-        ...(note === undefined ? [] : [note]),
-      ].join('; '),
+      joinText(
+        [
+          state.rollback === undefined ? packages : `back to ${formatRollbackTarget(state.rollback)}`,
+          rebootReasons.length === 0 ? 'no reboot expected' : `reboot: ${rebootReasons.join('; ')}`,
+          ...(cephDaemons.length === 0 ? [] : [`Ceph restarts: ${formatCephDaemons(cephDaemons)}`]),
+          ...(note === undefined ? [] : [note]),
+        ],
+        '; ',
+      ),
     ];
   });
   const order = [...nodes, ...machines.map(({ node, plannedWork }): NameValuePair => [node, plannedWork.join('; ')])];
@@ -498,14 +513,14 @@ function listRemarkFacts(after: PostRunGuestCheck | undefined): readonly NameVal
 }
 
 /** Lists the remaining work for a notification, leaving out items that already appear in the per-machine lines. */
-function listRemainingFacts(texts: readonly string[], { nodesDone }: RunState): readonly NameValuePair[] {
+function listRemainingFacts(texts: readonly RichText[], { nodesDone }: RunState): readonly NameValuePair[] {
   const mentioned = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
-  return texts.filter((text) => !mentioned.has(text)).map((text) => ['remaining', text]);
+  return texts.filter((text) => !mentioned.has(String(text))).map((text) => ['remaining', text]);
 }
 
 function listWarningFacts(state: RunState): readonly NameValuePair[] {
   return state.warnings.map(({ subject, headline, advice }) => [
     `warning: ${subject}`,
-    advice === '' ? headline : `${headline}; next: ${advice}`,
+    advice === '' ? headline : rich`${headline}; next: ${advice}`,
   ]);
 }

@@ -27,6 +27,7 @@ import { isSecurityUpdate, type WithholdingCause } from '../model/packages/packa
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
+import { cmd, joinText, rich } from '../model/text/rich-text.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -58,10 +59,10 @@ export function buildUpcomingRunNotification(
   const when = formatWeekdayTime(startsMs);
   const what = `${when}: ${formatMachineCounts([...nodePlans, ...machines])}`;
   const blocker = findings.find(isBlockingFinding);
-  const skip: NameValuePair = ['to skip it', `proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
+  const skip: NameValuePair = ['to skip it', cmd`proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
   const kernels = listKernelFacts(plan, findings);
   const limits = findings.filter(({ check }) => check === 'skipped-work');
-  const leftOut = limits.map(({ headline, advice }): NameValuePair => ['left out', `${headline}; ${advice}`]);
+  const leftOut = limits.map(({ headline, advice }): NameValuePair => ['left out', rich`${headline}; ${advice}`]);
   // Mail names every machine that is interrupted, whereas chat services limit the length of a field.
   const buildFacts = (before: readonly NameValuePair[], after: readonly NameValuePair[]) => {
     const list = (formatNames: NameListFormatter) => [
@@ -106,15 +107,16 @@ export function buildUpcomingRunNotification(
     };
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
-    const advice = [
-      blocker.evidence,
-      blocker.advice,
-      ...(isOnlyBlocker
-        ? []
-        : [`to see the other problems that block the run, use: proxroll check${formatScheduleOption(plan.schedule?.name)}`]),
-    ]
-      .filter((part) => part !== '')
-      .join('; ');
+    const advice = joinText(
+      [
+        blocker.evidence,
+        blocker.advice,
+        ...(isOnlyBlocker
+          ? []
+          : [rich`to see the other problems that block the run, use: ${cmd`proxroll check${formatScheduleOption(plan.schedule?.name)}`}`]),
+      ].filter((part) => part !== ''),
+      '; ',
+    );
     return {
       ...base,
       severity: 'warning',
@@ -147,13 +149,13 @@ export function buildUpcomingRunNotification(
     code: 'approval',
     ...buildFacts(
       [order],
-      [isPartialPlan(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', `proxroll approve ${computePlanDigest(plan)}`]],
+      [isPartialPlan(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', cmd`proxroll approve ${computePlanDigest(plan)}`]],
     ),
   };
 }
 
 function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
-  return ['to approve the current plan', `proxroll approve${formatScheduleOption(schedule?.name)}`];
+  return ['to approve the current plan', cmd`proxroll approve${formatScheduleOption(schedule?.name)}`];
 }
 
 /** Names the machines on which the run leaves work out, because it keeps to the approved plan. */

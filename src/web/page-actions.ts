@@ -4,6 +4,8 @@ import { lastStartSchema } from '../engine/stored-runs/last-start.ts';
 import { maxRunReasonLength } from '../model/run/audit.ts';
 import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 import { approvalFactsSchema, scheduleFactsSchema, scheduleNameSchema } from './schedule-facts.ts';
+import { richTextSchema, restoreCommands } from '../model/text/command-ranges.ts';
+import { cmd, rich } from '../model/text/rich-text.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -90,7 +92,7 @@ const factsSchema = z.strictObject({
    */
   nextWindowAtMs: z.number().optional(),
   /** The current texts for the pause at `atMs`, if the run waits for its window. The date in the journal may be outdated. */
-  windowWait: z.strictObject({ atMs: z.number(), evidence: z.string(), advice: z.string() }).optional(),
+  windowWait: z.strictObject({ atMs: z.number(), evidence: z.string(), advice: richTextSchema }).optional(),
   /** A request to pause or cancel that the active run has not acted on yet. */
   asked: z.strictObject({ wish: z.enum(['pause', 'cancel']), by: z.string().optional(), atMs: z.number() }).optional(),
   /** The other nodes of the cluster. The page links to them while this node reboots. */
@@ -107,7 +109,7 @@ const resourcesSchema = z.strictObject({
 const resultSchema = z.union([
   z.strictObject({ resources: resourcesSchema }),
   z.strictObject({ said: z.string(), plan: plan.optional() }),
-  z.strictObject({ refused: z.string(), evidence: z.string().optional(), advice: z.string() }),
+  z.strictObject({ refused: z.string(), evidence: z.string().optional(), advice: richTextSchema }),
   z.strictObject({ facts: factsSchema }),
   z.strictObject({ isApprovalNeeded: z.boolean() }),
 ]);
@@ -116,13 +118,13 @@ export type WebUiActionResult = Readonly<z.infer<typeof resultSchema>>;
 
 export function parseWebUiActionResult(line: string): WebUiActionResult {
   try {
-    const parsed = resultSchema.safeParse(fromStored(JSON.parse(line), webUiResultLayout));
+    const parsed = resultSchema.safeParse(fromStored(restoreCommands(JSON.parse(line)), webUiResultLayout));
     if (parsed.success) return parsed.data;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
   return {
     refused: 'the privileged helper service of the web interface did not respond',
-    advice: 'check its log: journalctl -u "proxroll-page*"',
+    advice: rich`check its log: ${cmd`journalctl -u "proxroll-page*"`}`,
   };
 }

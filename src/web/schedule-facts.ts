@@ -5,6 +5,7 @@ import { defaultScheduleName } from '../model/schedules/run-schedule.ts';
 import { isScheduleSuccess, type ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { describeLastResult, describeScheduleSettings, listScheduleProblems } from '../report/status/schedules.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
+import { richTextSchema } from '../model/text/command-ranges.ts';
 
 export const scheduleNameSchema = z.string().regex(/^[a-z][a-z0-9_-]{0,39}$/);
 
@@ -29,7 +30,7 @@ export const scheduleFactsSchema = z.strictObject({
   lastSuccessAtMs: z.number().optional(),
   requiresApproval: z.boolean(),
   approved: approvalFactsSchema.optional(),
-  problems: z.array(z.strictObject({ kind: z.string(), text: z.string(), advice: z.string() })).readonly(),
+  problems: z.array(z.strictObject({ kind: z.string(), text: z.string(), advice: richTextSchema })).readonly(),
 });
 
 export type ScheduleFacts = Readonly<z.infer<typeof scheduleFactsSchema>>;

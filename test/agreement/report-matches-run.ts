@@ -49,7 +49,7 @@ export async function checkReportOfDisturbedRun(cluster: TestCluster, seed: numb
       report,
       effects,
     ),
-    ...listSummaryMismatches('the last message', message?.text ?? '', report, effects),
+    ...listSummaryMismatches('the last message', String(message?.text ?? ''), report, effects),
   ].map((violation) => `${name}: ${violation}`);
 }
 

@@ -38,7 +38,7 @@ async function sendNotice(program: SimulatedProgram): Promise<NotificationMessag
 }
 
 async function readGuestsDown(program: SimulatedProgram): Promise<string | undefined> {
-  return (await sendNotice(program)).facts.find(({ name }) => name === 'guests down')?.value;
+  return (await sendNotice(program)).facts.find(({ name }) => name === 'guests down')?.value.toString();
 }
 
 async function readStatus(program: SimulatedProgram, machine: string): Promise<string | undefined> {
@@ -175,8 +175,8 @@ test('names all interrupted guests in a mail, and shortens the list for chat ser
     await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.policy.all: shutdown', mail }),
   );
   const [full, short] = [facts, brief].map((list) => list?.find(({ name }) => name === 'guests down')?.value);
-  assert.match(full ?? '', /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
-  assert.match(short ?? '', /ct 112 \(app\) and 1 more for several minutes$/);
+  assert.match(String(full ?? ''), /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
+  assert.match(String(short ?? ''), /ct 112 \(app\) and 1 more for several minutes$/);
 });
 
 test('says that a guest may restart twice if its node stops it too', async () => {

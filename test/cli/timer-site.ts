@@ -33,7 +33,10 @@ export class TimerSite {
   }
 
   get nextAttempt(): string | undefined {
-    return this.messages.at(-1)?.facts.find(({ name }) => name === 'next attempt')?.value;
+    return this.messages
+      .at(-1)
+      ?.facts.find(({ name }) => name === 'next attempt')
+      ?.value.toString();
   }
 
   async advanceTo(time: string): Promise<void> {

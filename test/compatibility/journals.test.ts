@@ -89,8 +89,9 @@ for (const [what, damage, says] of damages)
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
     const explanation = explainError(catchParseError(example.run, text));
     for (const temporaryChange of example.state.temporaryChanges)
-      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.advice.includes(formatRevertCommand(temporaryChange)));
-    assert.match(explanation.advice, new RegExp(`runs/${example.run}`));
+      if (text.startsWith(example.text.trimEnd()))
+        assert.ok(String(explanation.advice).includes(String(formatRevertCommand(temporaryChange))));
+    assert.match(String(explanation.advice), new RegExp(`runs/${example.run}`));
     assert.equal(explanation.exit, Exit.blocked);
   });
 

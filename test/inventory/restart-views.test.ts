@@ -59,7 +59,7 @@ type Cluster = Awaited<ReturnType<typeof drawCluster>>;
 async function runAndCompareViews(cluster: Cluster, ...options: readonly string[]): Promise<readonly string[]> {
   const { program } = cluster;
   let remaining: readonly string[] = [];
-  program.onRunEvent = (event) => void (event.type === 'run.finished' && (remaining = event.left));
+  program.onRunEvent = (event) => void (event.type === 'run.finished' && (remaining = event.left.map(String)));
   assert.equal(await program.runs(['run', '--service', ...options]), 0, program.log);
   const due = listTrulyDue(cluster);
   for (const [view, titles] of Object.entries(await readRestartViews(cluster))) assert.deepEqual(titles, due, view);

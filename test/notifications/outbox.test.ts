@@ -28,7 +28,7 @@ class Site {
       deliver: ({ name }, { outcome, text }) => {
         const kind = name === 'phone' ? this.phone : 'delivered';
         if (kind === 'delivered') this.arrived[name]?.push(outcome);
-        this.lastText = text;
+        this.lastText = String(text);
         return kind === 'hangs' ? new Promise(() => undefined) : Promise.resolve({ kind, why: '' });
       },
       onUndelivered: () => undefined,

@@ -224,7 +224,7 @@ test('lists every reason that blocks a run', () => {
 test('names the node that has not come back and the peer that reports it', () => {
   const message = buildNodeDownNotification(toRunState(untilPaused), 'pve3', 50 * 60_000);
   assert.equal(formatNotificationSubject(message), 'pve1 is not back (homelab)');
-  assert.match(message.text, /within 50 min/);
+  assert.match(String(message.text), /within 50 min/);
 });
 
 test('names the node when the cluster is not known yet', () => {
@@ -245,8 +245,8 @@ test('starts a mail subject with the outcome, names the cluster, and keeps HTML 
   assert.doesNotMatch(letter.html, /<script|<img|<link|url\(|href=/);
   const toWords = (text: string): string => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/[\s;,]+/g, ' ');
   for (const { value } of message.facts) {
-    assert.ok(toWords(letter.text).includes(toWords(value)), value);
-    assert.ok(toWords(letter.html).includes(toWords(value)), value);
+    assert.ok(toWords(letter.text).includes(toWords(String(value))), String(value));
+    assert.ok(toWords(letter.html).includes(toWords(String(value))), String(value));
   }
 });
 

@@ -59,7 +59,7 @@ export const runProxrollAgent: AgentMain = async (ports, life) => {
   if (outcome.kind === 'needs-operator') outcome.heldUp?.forEach((schedule) => life.onMissedStart?.(schedule));
   if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);
   if (outcome.kind === 'blocked') life.say(`nothing was started: ${outcome.findings.filter(isBlockingFinding).length} findings against it`);
-  if (outcome.kind === 'held') life.say(formatHoldStatus(outcome.hold));
+  if (outcome.kind === 'held') life.say(String(formatHoldStatus(outcome.hold)));
   const exit = toAgentExit(outcome);
   if (outcome.kind === 'needs-operator' && exit.drainedNode !== undefined) life.say(`nothing was started: ${exit.drainedNode} is drained`);
   return exit;

@@ -12,11 +12,11 @@ test('quotes the name of a snapshot', () => {
 });
 
 test('quotes the volume of a backup', () => {
-  assert.match(formatBackupRemoval('pve1', 'nas:backup/a $(reboot).tar'), /; pvesm free 'nas:backup\/a \$\(reboot\)\.tar'$/);
+  assert.match(String(formatBackupRemoval('pve1', 'nas:backup/a $(reboot).tar')), /; pvesm free 'nas:backup\/a \$\(reboot\)\.tar'$/);
 });
 
 test('quotes the ID of an HA resource', () => {
-  assert.match(formatClearHaErrorHint('vm:100;reboot'), /^ha-manager set 'vm:100;reboot' --state disabled/);
+  assert.match(String(formatClearHaErrorHint('vm:100;reboot')), /^ha-manager set 'vm:100;reboot' --state disabled/);
 });
 
 test('refuses a member whose name is not a host name', () => {

@@ -107,9 +107,9 @@ export async function runBadKernelCase(row: BadKernelCase): Promise<Pick<Scenari
       operator.rollbacks.onRunEvent(event, context.world);
       if (event.type === 'run.began') followUps.length = 0;
       isOver = event.type === 'run.finished' && followUps.length === 0;
-      if (event.type === 'run.finished') startGuestsStoppedByHand(event.left, context);
-      if (event.type === 'warned' && event.advice.includes('proxroll rollback'))
-        followUps.push({ kind: 'pause', code: '', step: '', evidence: '', headline: event.headline, advice: event.advice });
+      if (event.type === 'run.finished') startGuestsStoppedByHand(event.left.map(String), context);
+      if (event.type === 'warned' && String(event.advice).includes('proxroll rollback'))
+        followUps.push({ kind: 'pause', code: '', step: '', evidence: '', headline: event.headline, advice: String(event.advice) });
     },
     resumePolicy: {
       afterMs: 600_000,

@@ -168,7 +168,7 @@ test('the plan, the rehearsal and the notice say what the timer skips', async ()
     assert.equal(exit, expected, out);
   }
   const facts = new Map<string, string>();
-  program.onTold = (_receiver, message) => message.facts.forEach(({ name, value }) => facts.set(name, value));
+  program.onTold = (_receiver, message) => message.facts.forEach(({ name, value }) => facts.set(name, String(value)));
   program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   program.nextStartMs = Date.UTC(2026, 2, 2, 2);
   await program.calls(['notify', 'plan']);

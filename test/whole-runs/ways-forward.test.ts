@@ -116,7 +116,8 @@ const blockingCodes = new Set([...goldenLogs.matchAll(/ (?:blocker|unknown): .*?
 
 for (const [code, way] of Object.entries(waysForward)) {
   if (way === 'never blocks') test(`${code} blocks no scenario`, () => assert.ok(!blockingCodes.has(code)));
-  else if ('repair' in way) test(`${code} explains its repair`, () => assert.ok(explanations.get(code)?.fix.includes(way.repair)));
+  else if ('repair' in way)
+    test(`${code} explains its repair`, () => assert.ok(explanations.get(code)?.fix.toString().includes(way.repair)));
   else
     for (const advice of way) {
       const remedy = advice.setting ?? advice.accept?.map((id) => `--accept ${id}`).join(' ') ?? advice.commands?.[0]?.source;

@@ -108,7 +108,13 @@ async function resumeUntilEvent(
     if (event.type !== 'run.paused') return;
     if (repairs === 4) throw new Error(`the run pauses again and again: ${event.headline}`);
     passed = seq + 1;
-    const paused: ReportedPause = { code: event.code, what: event.headline, seen: event.evidence, next: event.advice, step: event.step };
+    const paused: ReportedPause = {
+      code: event.code,
+      what: event.headline,
+      seen: event.evidence,
+      next: String(event.advice),
+      step: event.step,
+    };
     pauses.push(paused);
     // The pause is written to the journal shortly before the service exits.
     await pollUntil('the service to end', 60_000, async () =>

@@ -97,6 +97,7 @@ import { listRetries } from '../../engine/schedules/retries.ts';
 import { readClusterHoldFile } from '../../engine/holds/cluster-hold.ts';
 import { applyRunSpec } from '../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun, type RunSpec } from '../../model/run/run-spec.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -353,7 +354,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         throw new CommandRefusedError(
           `another run is in progress, so run ${run} was not cancelled`,
           '',
-          'try again when it has ended: proxroll status --follow',
+          rich`try again when it has ended: ${cmd`proxroll status --follow`}`,
           Exit.busy,
         );
       if (isRunning) await sendControlRequest(store, 'stop', caller, invocation);
@@ -389,7 +390,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     throw new CommandRefusedError(
       'nothing was started: a scheduled run is already waiting for failed checks to pass',
       start.findings.map(({ headline }) => headline).join('; '),
-      'to watch the scheduled run: proxroll status --follow; to cancel it: proxroll cancel',
+      rich`to watch the scheduled run: ${cmd`proxroll status --follow`}; to cancel it: ${cmd`proxroll cancel`}`,
       Exit.busy,
     );
   }
@@ -407,7 +408,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
         throw new CommandRefusedError(
           'systemd did not start proxroll.service',
           error.message,
-          'find the cause with: systemctl status proxroll',
+          rich`find the cause with: ${cmd`systemctl status proxroll`}`,
         );
       throw error;
     }

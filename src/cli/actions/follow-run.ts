@@ -24,6 +24,7 @@ import { Exit } from '../errors/exit-codes.ts';
 import { isLocalNodeRebooting } from '../output/run-outcome.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { canBePassed } from '../../engine/paused-runs/reservations.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const pollIntervalMs = 1000;
 /**
@@ -152,7 +153,7 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
     throw new CommandRefusedError(
       `proxroll was upgraded to ${writerVersion} during the run, and the run continues with that version`,
       '',
-      'keep watching the run with: proxroll status --follow',
+      rich`keep watching the run with: ${cmd`proxroll status --follow`}`,
       Exit.ok,
       'upgraded',
     );

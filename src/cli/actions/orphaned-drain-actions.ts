@@ -11,6 +11,7 @@ import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 import { toReadOnlyRuntime } from './plan-cluster.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function createOrphanedDrainActions(
   runtime: Runtime,
@@ -26,7 +27,7 @@ export function createOrphanedDrainActions(
         throw new CommandRefusedError(
           what,
           'proxroll.service is active',
-          'try again once it has ended: proxroll status --follow',
+          rich`try again once it has ended: ${cmd`proxroll status --follow`}`,
           Exit.busy,
         );
       try {
@@ -37,7 +38,7 @@ export function createOrphanedDrainActions(
           throw new CommandRefusedError(
             what,
             `${drain.host} could not remove the cluster lock from /etc/pve, which is read-only without quorum`,
-            'check pvecm status, then repeat this command',
+            rich`check ${cmd`pvecm status`}, then repeat this command`,
             Exit.paused,
           );
         listener.onOrphanedDrain(drain, 'released');

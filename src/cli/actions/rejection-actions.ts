@@ -11,6 +11,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function createRejectionActions(
   runtime: Runtime,
@@ -21,7 +22,8 @@ export function createRejectionActions(
     listRejections: async () => {
       const list = await readRejections(shell);
       if (list.known) return list.value;
-      const advice = list.isDamaged === true ? damagedRejectionsAdvice : 'check the cluster file system: systemctl status pve-cluster';
+      const advice =
+        list.isDamaged === true ? damagedRejectionsAdvice : rich`check the cluster file system: ${cmd`systemctl status pve-cluster`}`;
       throw new CommandRefusedError('it is unknown which versions are rejected, so no run can start', list.why, advice, Exit.blocked);
     },
     surveyVersions: async ({ package: name, version, machine }) => {
@@ -48,6 +50,11 @@ async function refuseOnListError<T>(change: Promise<T>): Promise<T> {
     return await change;
   } catch (error) {
     if (!(error instanceof RejectionListError)) throw error;
-    throw new CommandRefusedError('the rejections were not changed', error.message, 'see them with: proxroll reject', Exit.blocked);
+    throw new CommandRefusedError(
+      'the rejections were not changed',
+      error.message,
+      rich`see them with: ${cmd`proxroll reject`}`,
+      Exit.blocked,
+    );
   }
 }

@@ -14,6 +14,7 @@ import { remindOfPausedRun } from './notifications/drain-reminder.ts';
 import { writeReportFiles } from './report-files.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { getRunOutcome } from '../../engine/outcome/outcome.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 export async function executeRunInProcess(
   runtime: Runtime,
@@ -66,7 +67,7 @@ export async function executeRunInProcess(
     const canResume = await hasRunToResume(runtime.ports.store);
     listener.onError(error, canResume);
     await listener.flush(stop.aborted);
-    const explanation = canResume ? explainUnwritableDisk(error, 'proxroll resume') : undefined;
+    const explanation = canResume ? explainUnwritableDisk(error, cmd`proxroll resume`) : undefined;
     throw explanation === undefined ? error : new RunStoppedByDiskError(explanation);
   });
   if (outcome.kind === 'needs-operator') await remindOfPausedRun(runtime.ports, listener, outcome.state, 'timer-start', outcome.heldUp);

@@ -18,6 +18,7 @@ import { describeWithdrawal, withdrawApproval } from '../withdraw-approval.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { NextAttempt } from '../../engine/schedules/next-attempt.ts';
 import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface ApproveOptions {
   readonly schedule?: string;
@@ -47,7 +48,7 @@ async function approve(
     throw new CommandRefusedError(
       '--reason applies only to a new approval',
       '',
-      `proxroll approve --withdraw${formatScheduleOption(schedule)}`,
+      cmd`proxroll approve --withdraw${formatScheduleOption(schedule)}`,
     );
   session.setRunScope(omitUndefined({ schedule }));
   const config = await session.config();
@@ -67,7 +68,7 @@ async function approve(
     throw new CommandRefusedError(
       `nothing was approved: plan ${digest} was not made for schedule ${schedule}`,
       '',
-      `show the plan of that schedule: proxroll plan --schedule ${schedule}`,
+      rich`show the plan of that schedule: ${cmd`proxroll plan --schedule ${schedule}`}`,
     );
   const { targets, schedule: own } = await approveSavedPlan(actions, digest, config, reason, schedule);
   const next = await actions.readNextAttempt(own?.name ?? defaultScheduleName);
@@ -97,7 +98,7 @@ function getScheduleToApproveFor(config: Config, name: string | undefined): Sche
   throw new CommandRefusedError(
     `nothing was approved: ${name === undefined ? 'the timer runs only named schedules' : `there is no schedule ${name}`}`,
     `the schedules are ${names.join(', ')}`,
-    `approve the plan of one of them, such as: proxroll approve --schedule ${names[0] ?? ''}`,
+    rich`approve the plan of one of them, such as: ${cmd`proxroll approve --schedule ${names[0] ?? ''}`}`,
   );
 }
 
@@ -116,7 +117,7 @@ export async function approveSavedPlan(
   const plan = await actions.readSavedPlan(digest);
   if (plan === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
-    throw new CommandRefusedError(what, '', `show the current plan: proxroll plan${formatScheduleOption(requestedSchedule)}`);
+    throw new CommandRefusedError(what, '', rich`show the current plan: ${cmd`proxroll plan${formatScheduleOption(requestedSchedule)}`}`);
   }
   const schedule = getScheduleToApproveFor(config, plan.schedule?.name);
   if (plan.targets !== undefined && plan.schedule === undefined && !triggerRequiresPlanApproval({ kind: 'timer' }, config))
@@ -135,7 +136,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean, schedule: s
     throw new CommandRefusedError(
       'nothing was approved: confirmation requires an interactive terminal',
       '',
-      `pass the digest that proxroll plan${formatScheduleOption(schedule)} prints (proxroll approve DIGEST), or add --yes`,
+      rich`pass the digest that proxroll plan${formatScheduleOption(schedule)} prints (${cmd`proxroll approve DIGEST`}), or add --yes`,
     );
   const actions = await session.connect();
   const {

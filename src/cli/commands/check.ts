@@ -17,6 +17,7 @@ import { assertAcceptedIdsExist } from '../options/acceptances.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatPlanWithFindings } from '../output/plan-output.ts';
 import { checkOutput } from '../json/planning.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 interface CheckOptions {
   readonly json?: true;
@@ -78,7 +79,7 @@ function coversMoreThanNodes({ guests, machines, certificates, exporters }: Conf
   return [listSelectingKeys({ guests }), machines, certificates, exporters].some((entries) => Object.keys(entries).length > 0);
 }
 
-const releaseUsage = `for the nodes: ${releaseCheckCommand}; for a guest: ${formatGuestReleaseCheck('GUEST')}`;
+const releaseUsage = rich`for the nodes: ${releaseCheckCommand}; for a guest: ${formatGuestReleaseCheck('GUEST')}`;
 
 function parseRelease(text: string): number {
   const { pveMajor, debianMajor } = newRelease;

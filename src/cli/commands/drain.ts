@@ -20,6 +20,7 @@ import { isNodeExcluded } from '../../config/node-settings.ts';
 import { findReasonNotInService, findReasonNotStillDrained } from '../../gates/drain/repeated-drain.ts';
 import { buildRunStatusJson } from '../../report/status/status.ts';
 import type { CliActions } from '../interfaces.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface UndrainOptions {
   readonly accept?: readonly string[];
@@ -59,7 +60,11 @@ async function drain(session: CliSession, node: string, { accept, reason, ifNeed
   // A caller may power the node off if this command succeeds, so declining must not count as success.
   const asks = yes !== true && session.environment.interactive;
   if (asks && !(await session.confirm(`Drain ${node}?`)))
-    throw new CommandRefusedError(`${node} was not drained`, '', `to drain it without confirmation: proxroll drain ${node} --yes`);
+    throw new CommandRefusedError(
+      `${node} was not drained`,
+      '',
+      rich`to drain it without confirmation: ${cmd`proxroll drain ${node} --yes`}`,
+    );
   // Starting the service would resume a run that has paused while the prompt was open.
   refuseIfRunIsUnfinished(session, node, await findBlockingRun(actions, undefined, 'drain'), json === true);
   await actions.startService({ nodes: [], ...omitUndefined({ reason }), ...(asks ? { plan: computePlanDigest(planned.plan) } : {}) });
@@ -88,7 +93,7 @@ async function confirmStillDrained(session: CliSession, actions: CliActions, nod
     throw new CommandRefusedError(
       `${node} is drained, but no longer safe to work on`,
       why,
-      `repair that, or end the maintenance: proxroll undrain ${node}`,
+      rich`repair that, or end the maintenance: ${cmd`proxroll undrain ${node}`}`,
       Exit.blocked,
     );
   if (json) session.printJson(runStatusOutput, { ...buildRunStatusJson(state), changed: false });
@@ -97,9 +102,14 @@ async function confirmStillDrained(session: CliSession, actions: CliActions, nod
 
 function assertDrained(node: string, state: RunState | undefined): void {
   if (state === undefined)
-    throw new CommandRefusedError(`${node} was not drained`, '', `to try again: proxroll drain ${node}`, Exit.blocked);
+    throw new CommandRefusedError(`${node} was not drained`, '', rich`to try again: ${cmd`proxroll drain ${node}`}`, Exit.blocked);
   if (findDrainedNode(state)?.node !== node)
-    throw new CommandRefusedError(`${node} is not drained yet`, '', 'before you work on it, wait for: proxroll status --follow', Exit.busy);
+    throw new CommandRefusedError(
+      `${node} is not drained yet`,
+      '',
+      rich`before you work on it, wait for: ${cmd`proxroll status --follow`}`,
+      Exit.busy,
+    );
 }
 
 /**
@@ -115,7 +125,7 @@ function refuseIfRunIsUnfinished(session: CliSession, node: string, blockingRun:
   throw new CommandRefusedError(
     `${node} is already drained, so nothing was checked again`,
     'since the drain, guests may have started on it, or another node may have failed',
-    `before you power it off, make sure that no guest runs on it and that the other nodes are healthy; ${finding.advice}`,
+    rich`before you power it off, make sure that no guest runs on it and that the other nodes are healthy; ${finding.advice}`,
     exit,
   );
 }
@@ -147,7 +157,7 @@ async function confirmInService(session: CliSession, actions: CliActions, node: 
     throw new CommandRefusedError(
       `cannot confirm that ${node} is in service`,
       why,
-      'for the next steps, run: proxroll check',
+      rich`for the next steps, run: ${cmd`proxroll check`}`,
       Exit.blocked,
     );
   if (json) session.printJson(notStartedOutput, { outcome: 'nothing-to-do' });
@@ -160,10 +170,15 @@ function assertUndrained(node: string, { phase }: RunState): void {
     throw new CommandRefusedError(
       `the maintenance of ${node} was cancelled, so the node may not have been verified`,
       '',
-      'check the cluster: proxroll check',
+      rich`check the cluster: ${cmd`proxroll check`}`,
       Exit.blocked,
     );
-  throw new CommandRefusedError(`${node} is not back in service yet`, '', 'to see its progress: proxroll status --follow', Exit.busy);
+  throw new CommandRefusedError(
+    `${node} is not back in service yet`,
+    '',
+    rich`to see its progress: ${cmd`proxroll status --follow`}`,
+    Exit.busy,
+  );
 }
 
 /**
@@ -184,12 +199,12 @@ function requireDrainRun(node: string, state: RunState | undefined): RunState {
     throw new CommandRefusedError(
       what,
       `the drain of ${manualNode} has not finished`,
-      'see why: proxroll status; or undo it: proxroll cancel',
+      rich`see why: ${cmd`proxroll status`}; or undo it: ${cmd`proxroll cancel`}`,
     );
   if (manualNode !== node) throw createWrongNodeError(node, manualNode);
   return state;
 }
 
 function createWrongNodeError(node: string, drainedNode: string): CommandRefusedError {
-  return new CommandRefusedError(`${node} is not drained`, `the drained node is ${drainedNode}`, `proxroll undrain ${drainedNode}`);
+  return new CommandRefusedError(`${node} is not drained`, `the drained node is ${drainedNode}`, cmd`proxroll undrain ${drainedNode}`);
 }

@@ -2,12 +2,13 @@ import type { Command } from 'commander';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import { pauseExplanations } from '../../report/status/pause-explanations.ts';
-import { wrapAdvice, wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
+import { wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
 import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
 import { releaseCheckExplanations } from '../../stages/pve/release-upgrade/explanations.ts';
 import { Exit, exitCodeExplanations } from '../errors/exit-codes.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
+import { cmd, replaceInText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export function addExplainCommand(program: Command, session: CliSession): void {
   program
@@ -17,7 +18,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     .action((code: string | undefined) => {
       const all = getProblemExplanationsByCode();
       const { width } = session.textOptions();
-      const stripBackticks = (text: string) => text.replaceAll('`', '');
+      const stripBackticks = (text: RichText) => replaceInText(text, (words) => words.replaceAll('`', ''));
       const column = Math.max(...[...all.keys()].map(({ length }) => length)) + 2;
       if (code === undefined) {
         for (const [name, { means }] of all) session.print(wrapWithIndent(name.padEnd(column), stripBackticks(means), width).join('\n'));
@@ -26,13 +27,16 @@ export function addExplainCommand(program: Command, session: CliSession): void {
       const found = all.get(code);
       if (found === undefined) {
         const suggestion = findClosestMatch(code, [...all.keys()]);
-        const next = suggestion === undefined ? 'see all codes with: proxroll explain' : `did you mean: proxroll explain ${suggestion}`;
+        const next =
+          suggestion === undefined
+            ? rich`see all codes with: ${cmd`proxroll explain`}`
+            : rich`did you mean: ${cmd`proxroll explain ${suggestion}`}`;
         throw new CommandRefusedError(`there is no code ${code}`, '', next);
       }
       const { means, fix, more = '' } = found;
       const parts = [
         wrapText(stripBackticks(means), width),
-        fix === '' ? [] : wrapAdvice('fix: ', stripBackticks(fix), width),
+        fix === '' ? [] : wrapWithIndent('fix: ', stripBackticks(fix), width),
         wrapText(stripBackticks(more), width),
       ];
       session.print(

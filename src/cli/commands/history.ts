@@ -11,6 +11,7 @@ import { formatFullRunLog } from '../../logging/run-log.ts';
 import { getStoredEventType } from '../../model/stored-names.ts';
 import { markIfInterrupted } from '../../engine/outcome/outcome.ts';
 import { journalCheckOutput, journalOutput, nodeHistoryOutput, runComparisonOutput, runListOutput } from '../json/history.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 interface HistoryOptions {
   readonly since?: number;
@@ -90,7 +91,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
 
 function assertNoPeriod({ since, until }: HistoryOptions): void {
   if ((since ?? until) !== undefined)
-    throw new CommandRefusedError('--since and --until apply only to the list of runs', '', 'proxroll history --since 2026-10-01');
+    throw new CommandRefusedError('--since and --until apply only to the list of runs', '', cmd`proxroll history --since 2026-10-01`);
 }
 
 /** A run with a damaged journal is listed for every period, because nobody can tell when it began. */

@@ -20,6 +20,7 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { formatHoldBlock } from '../../report/status/hold-status.ts';
 import type { CliSession } from '../session.ts';
 import { holdOutput } from '../json/controls.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface HoldOptions {
   readonly cluster?: true;
@@ -97,7 +98,7 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
     throw new CommandRefusedError(
       `nothing was changed: ${title} has a hand-written hold, to which no later one can be added`,
       `${path}: ${summarizeHoldFile(existing)}`,
-      `replace it first: proxroll hold ${node ?? '--cluster'} --force`,
+      rich`replace it first: ${cmd`proxroll hold ${node ?? '--cluster'} --force`}`,
     );
   if (!(await confirmHoldChange(session, title, existing, options, 'Replace it?'))) return;
   await actions.hold(node, { reason, ...times });

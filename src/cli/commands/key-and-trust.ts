@@ -7,6 +7,7 @@ import type { MachineTrustStore } from '../../ports/machine-keys.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { sshKeyOutput, trustedHostOutput } from '../json/setup.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 interface TrustOptions {
   readonly fingerprint?: string;
@@ -45,7 +46,7 @@ interface PresentedKey {
   readonly type: string;
   readonly fingerprint: string;
   /** Instructions that tell the user how to verify the fingerprint. */
-  readonly compare: string;
+  readonly compare: RichText;
   accept(): Promise<void>;
 }
 
@@ -86,7 +87,7 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
       throw new CommandRefusedError(
         `${name} was not trusted: you must first verify the fingerprint of its ${what}`,
         evidence,
-        `${key.compare}; if it matches: proxroll trust ${id} --fingerprint ${key.fingerprint}`,
+        rich`${key.compare}; if it matches: ${cmd`proxroll trust ${id} --fingerprint ${key.fingerprint}`}`,
       );
     if (!(await session.confirm(`${evidence}.\nTo compare it, ${key.compare}.\nDoes it match?`)))
       return session.printNotice('It was not trusted.');
@@ -154,7 +155,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
     throw new CommandRefusedError(
       `the configuration has no machine ${name} that uses ssh`,
       all.length === 0 ? '' : `known: ${all.map((candidate) => candidate.name).join(', ')}`,
-      'add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }; for a cluster node, run pvecm updatecerts on it instead',
+      rich`add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }; for a cluster node, run ${cmd`pvecm updatecerts`} on it instead`,
     );
   const sshAddress = formatKnownHostsName(machine);
   if (found.some((candidate) => formatKnownHostsName(candidate) !== sshAddress))
@@ -174,7 +175,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
     presented: presented.map((key) => ({
       type: key.type,
       fingerprint: key.fingerprint,
-      compare: `run this on the machine itself: ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(key.type)?.[0] ?? ''}_key.pub`,
+      compare: rich`run this on the machine itself: ${cmd`ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(key.type)?.[0] ?? ''}_key.pub`}`,
       accept: () => keys.trust(sshAddress, key),
     })),
     trusted,

@@ -32,6 +32,7 @@ import { assertAcceptedIdsExist } from '../options/acceptances.ts';
 import { planDifferencesOutput, planOutput } from '../json/planning.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
@@ -148,14 +149,22 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
   if (digestPattern.test(name)) {
     const plan = await (await session.connectForRecords()).readSavedPlan(name);
     if (plan === undefined)
-      throw new CommandRefusedError(`there is no plan ${name} on this node`, '', 'give a file written by: proxroll plan --json');
+      throw new CommandRefusedError(
+        `there is no plan ${name} on this node`,
+        '',
+        rich`give a file written by: ${cmd`proxroll plan --json`}`,
+      );
     return plan;
   }
   const plan = parsePlanFile(
-    await readFileNamedOnCommandLine(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
+    await readFileNamedOnCommandLine(
+      session.environment,
+      name,
+      rich`the digest of a plan, "now", or a file written by: ${cmd`proxroll plan --json`}`,
+    ),
   );
   if (plan === undefined)
-    throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');
+    throw new CommandRefusedError(`${name} does not contain a plan`, '', rich`write one with: ${cmd`proxroll plan --json > FILE`}`);
   return plan;
 }
 

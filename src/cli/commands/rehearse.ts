@@ -14,6 +14,7 @@ import { findBlockingRun } from '../unfinished-run.ts';
 import type { CliSession } from '../session.ts';
 import { rehearsalOutput } from '../json/rehearsal.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RehearseOptions {
   readonly fail?: readonly string[];
@@ -149,13 +150,13 @@ export async function runRehearseCommand(
       throw new CommandRefusedError(
         'the requested failure cannot be simulated',
         error.message,
-        'see the list of failures in: man proxroll, or docs/running.md',
+        rich`see the list of failures in: ${cmd`man proxroll`}, or docs/running.md`,
       );
     if (error instanceof ScenarioFileError)
       throw new CommandRefusedError(
         `${scenario ?? 'the scenario'} is not a valid scenario`,
         summarizeProblems(error.message.split('\n')),
-        'correct the file, or write one with: proxroll rehearse --save FILE',
+        rich`correct the file, or write one with: ${cmd`proxroll rehearse --save FILE`}`,
       );
     throw error;
   }

@@ -23,6 +23,7 @@ import { formatRejectionTable } from '../../report/updates/rejections.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { addedRejectionOutput, liftedRejectionsOutput, rejectionListOutput } from '../json/controls.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RejectOptions {
   readonly reason?: string;
@@ -47,14 +48,14 @@ export function addRejectCommand(program: Command, session: CliSession): void {
       assertValidArguments(name, version);
       const isAdding = options.lift !== true && name !== undefined;
       if (!isAdding && (options.reason !== undefined || options.unlisted === true))
-        throw new CommandRefusedError('--reason and --unlisted apply only to a new rejection', '', 'proxroll reject PACKAGE VERSION');
+        throw new CommandRefusedError('--reason and --unlisted apply only to a new rejection', '', cmd`proxroll reject PACKAGE VERSION`);
       if (options.lift === true) return lift(session, name, version, options);
       if (name === undefined) return list(session, options);
       if (version === undefined)
         throw new CommandRefusedError(
           `nothing was rejected: the version of ${name} is missing`,
           '',
-          `to see the pending versions: proxroll updates; to reject every version: proxroll reject ${name} '*'`,
+          rich`to see the pending versions: ${cmd`proxroll updates`}; to reject every version: ${cmd`proxroll reject ${name} '*'`}`,
         );
       return reject(session, normalizeRejectionTarget(name, version), options);
     });
@@ -84,7 +85,7 @@ async function list(session: CliSession, { machine, json }: RejectOptions): Prom
   else session.print([...formatRejectionTable(rejections, session.textOptions().width), '', `To lift one: ${liftUsage}`].join('\n'));
 }
 
-const liftUsage = 'proxroll reject --lift PACKAGE [VERSION]';
+const liftUsage = cmd`proxroll reject --lift PACKAGE [VERSION]`;
 
 async function reject(session: CliSession, target: RejectionTarget, options: RejectOptions): Promise<void> {
   const { machine, unlisted, json } = options;
@@ -180,7 +181,11 @@ async function lift(session: CliSession, name: string | undefined, version: stri
     formatShortList(rejections.map((one) => `${one.package} ${one.version}${one.machine === undefined ? '' : ` on ${one.machine}`}`));
   const stillRejected = remaining.length === 0 ? '' : `still rejected: ${describe(remaining)}`;
   if (lifted.length === 0)
-    throw new CommandRefusedError('nothing was lifted: there is no such rejection', stillRejected, 'see them with: proxroll reject');
+    throw new CommandRefusedError(
+      'nothing was lifted: there is no such rejection',
+      stillRejected,
+      rich`see them with: ${cmd`proxroll reject`}`,
+    );
   if (json) session.printJson(liftedRejectionsOutput, { lifted });
   else session.print(`Lifted ${pluralize(lifted.length, 'rejection')}: ${describe(lifted)}${stillRejected && `; ${stillRejected}`}.`);
 }

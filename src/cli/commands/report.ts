@@ -10,6 +10,7 @@ import { readServiceActivity, reportServiceActivity } from '../service/service-a
 import { renderJson, type JsonType } from '../json/json-type.ts';
 import { reportOutput } from '../json/report.ts';
 import { noRunOutput } from '../json/status.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface ReportOptions {
   readonly json?: true;
@@ -35,7 +36,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
           throw new CommandRefusedError(
             'there has been no run on this node yet, so there is no report to write',
             '',
-            'see an example run: proxroll demo',
+            rich`see an example run: ${cmd`proxroll demo`}`,
           );
         else session.print('There has been no run on this node yet.');
         return;

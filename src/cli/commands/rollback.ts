@@ -15,6 +15,7 @@ import { presentSingleNodePlan } from '../output/single-node-plan.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import { notStartedOutput } from '../json/status.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RollbackOptions {
   readonly package?: string;
@@ -49,12 +50,12 @@ async function rollBack(
       'give one name, without a version or pattern',
     );
   const request = { node, ...omitUndefined({ package: name }) };
-  const confirmedCommand = `${formatRollbackCommand(request)} --yes`;
+  const confirmedCommand = rich`${formatRollbackCommand(request)} --yes`;
   if (!yes && !dryRun && (json || !session.environment.interactive))
     throw new CommandRefusedError(
       `not started: ${json ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
       '',
-      `to roll back without confirmation: ${confirmedCommand}`,
+      rich`to roll back without confirmation: ${confirmedCommand}`,
     );
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
@@ -98,7 +99,7 @@ async function findRunToReplace(session: CliSession, actions: CliActions, json: 
   const { state, exit, finding } = blocking;
   const isReplaceable = state !== undefined && !isRunOver(state) && state.cancelling === undefined && findDrainedNode(state) === undefined;
   if (exit === Exit.paused && isReplaceable) return state.run;
-  const advice = exit === Exit.busy ? 'pause it first: proxroll pause' : finding.advice;
+  const advice = exit === Exit.busy ? rich`pause it first: ${cmd`proxroll pause`}` : finding.advice;
   refuseIfBlocked(session, { ...blocking, finding: { ...finding, advice } }, json);
   return undefined;
 }

@@ -6,13 +6,14 @@ import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findCurrentRun, findRequestedRun } from '../unfinished-run.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
-import { wrapAdvice } from '../../report/terminal/text-layout.ts';
+import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { findOrphanedDrain, releaseOrphanedDrain } from '../orphaned-drain.ts';
 import { cancellingOutput, controlRequestOutput } from '../json/controls.ts';
 import { noRunOutput, notStartedOutput } from '../json/status.ts';
 import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import type { CliActions } from '../interfaces.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function addPauseAndStopCommands(program: Command, session: CliSession): void {
   program
@@ -64,9 +65,9 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
     const { node } = findDrainedNode(state) ?? {};
     const notice =
       node === undefined
-        ? `run ${state.run} ${request === 'stop' ? 'was not cancelled, because it ' : ''}${state.phase === 'paused' ? 'is already paused' : 'was interrupted'}; continue it: proxroll resume, or cancel it: proxroll cancel`
-        : `nothing is running, but ${node} is drained; when the work is done: proxroll undrain ${node}`;
-    session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
+        ? rich`run ${state.run} ${request === 'stop' ? 'was not cancelled, because it ' : ''}${state.phase === 'paused' ? 'is already paused' : 'was interrupted'}; continue it: ${cmd`proxroll resume`}, or cancel it: ${cmd`proxroll cancel`}`
+        : rich`nothing is running, but ${node} is drained; when the work is done: ${cmd`proxroll undrain ${node}`}`;
+    session.printNotice(wrapWithIndent('proxroll: ', notice, session.textOptions().width).join('\n'));
     if (state.paused?.stopsOtherRuns === true) session.printNotice('Until then, the timer starts no other run.');
     session.exit = Exit.paused;
   }
@@ -75,8 +76,8 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
 async function printPendingRetries(session: CliSession, actions: CliActions): Promise<void> {
   for (const { name, isRetry, isOnHold, nextRunAtMs } of (await actions.readSchedules({ includesOnlySchedule: true })) ?? []) {
     if (isRetry !== true || isOnHold === true || nextRunAtMs === undefined) continue;
-    const notice = `the timer retries schedule ${name} on ${formatWeekdayDateTime(nextRunAtMs)}; to drop that retry: proxroll cancel; to stop all scheduled runs: proxroll hold --cluster`;
-    session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
+    const notice = rich`the timer retries schedule ${name} on ${formatWeekdayDateTime(nextRunAtMs)}; to drop that retry: ${cmd`proxroll cancel`}; to stop all scheduled runs: ${cmd`proxroll hold --cluster`}`;
+    session.printNotice(wrapWithIndent('proxroll: ', notice, session.textOptions().width).join('\n'));
   }
 }
 
@@ -119,8 +120,8 @@ async function cancel(session: CliSession, { follow: shouldFollow = true, json }
     return releaseOrphanedDrain(session, actions, lost, { command: 'cancel', json: json === true });
   const printDroppedStart = ({ schedule, dueAtMs, finding }: MissedStart): void => {
     const when = dueAtMs > session.environment.clock.now() ? 'was to be retried' : 'was due';
-    const notice = `schedule ${schedule} ${when} on ${formatWeekdayDateTime(dueAtMs)}, and that start is dropped; ${finding.advice}`;
-    session.printNotice(wrapAdvice('proxroll: ', notice, session.textOptions().width).join('\n'));
+    const notice = rich`schedule ${schedule} ${when} on ${formatWeekdayDateTime(dueAtMs)}, and that start is dropped; ${finding.advice}`;
+    session.printNotice(wrapWithIndent('proxroll: ', notice, session.textOptions().width).join('\n'));
   };
   if ((await actions.cancel(printDroppedStart, run)) === 'nothing') {
     if (json) session.printJson(noRunOutput, { phase: 'none' });

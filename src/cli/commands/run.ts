@@ -33,6 +33,7 @@ import { decodeServiceTarget } from '../../engine/service-options/run-request.ts
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { fallbackPolicyLine } from '../../model/guests/evacuation-method.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
@@ -77,7 +78,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
         throw new CommandRefusedError(
           'proxroll run cannot select a package or replace a run',
           '',
-          'to downgrade a package: proxroll rollback NODE --package NAME',
+          rich`to downgrade a package: ${cmd`proxroll rollback NODE --package NAME`}`,
         );
       session.setRunScope(options, options.service ? targets.map(decodeServiceTarget) : targets);
       if (options.service) {
@@ -129,7 +130,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
       `not started: ${json === true ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
       '',
       (session.globals.targets ?? session.globals.schedule) === undefined
-        ? 'to start the run without confirmation, use proxroll run --yes or systemctl start proxroll'
+        ? rich`to start the run without confirmation, use ${cmd`proxroll run --yes`} or ${cmd`systemctl start proxroll`}`
         : `to start the run without confirmation: ${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`,
     );
   }

@@ -8,6 +8,7 @@ import { Exit } from '../errors/exit-codes.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import { printRemainingCopies } from '../output/remaining-copies.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** These commands start or configure a systemd unit. They are refused before they change anything if the units are missing. */
 const commandsThatNeedService = ['run', 'resume', 'cancel', 'stop', 'abandon', 'drain', 'undrain', 'web on', 'web off', 'config apply'];
@@ -47,7 +48,11 @@ async function installService(session: CliSession): Promise<void> {
 async function uninstallService(session: CliSession): Promise<void> {
   const installer = await openInstaller(session);
   if ((await installer.inspect()).isDebianPackageInstalled)
-    throw new CommandRefusedError('the service belongs to the Debian package of proxroll', '', 'to remove it, run: apt remove proxroll');
+    throw new CommandRefusedError(
+      'the service belongs to the Debian package of proxroll',
+      '',
+      rich`to remove it, run: ${cmd`apt remove proxroll`}`,
+    );
   await assertNoUnfinishedRun(session, installer);
   // An invalid configuration must not prevent the removal.
   const loaded = await session.environment.readConfig(session.globals);
@@ -60,7 +65,7 @@ async function uninstallService(session: CliSession): Promise<void> {
 /** Without the service, nothing would finish the run or undo its temporary changes. */
 async function assertNoUnfinishedRun(session: CliSession, installer: ServiceInstaller): Promise<void> {
   const blocking = installer.hasStoredRuns() ? await findBlockingRun(await session.connectForControl()) : undefined;
-  const next = 'let the run finish, or end it with: proxroll cancel; then repeat this command';
+  const next = rich`let the run finish, or end it with: ${cmd`proxroll cancel`}; then repeat this command`;
   if (blocking !== undefined) {
     const { finding, state, exit } = blocking;
     throw new CommandRefusedError(
@@ -88,6 +93,10 @@ async function reportMissingService(session: CliSession, command: Command): Prom
   const installer = await session.environment.openServiceInstaller?.();
   if ((await installer?.isServiceMissingOnNode()) !== true) return;
   if (isRequired)
-    throw new CommandRefusedError('proxroll.service is not installed on this node', '', 'install it with: proxroll service install');
+    throw new CommandRefusedError(
+      'proxroll.service is not installed on this node',
+      '',
+      rich`install it with: ${cmd`proxroll service install`}`,
+    );
   session.printNotice('No run can start until the service is installed. To install it: proxroll service install');
 }

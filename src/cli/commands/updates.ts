@@ -13,6 +13,7 @@ import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -88,7 +89,7 @@ async function acceptMachine(name: string | undefined, session: CliSession): Pro
     throw new CommandRefusedError(
       '--accept needs the name or VMID of one machine that needs repair or may be broken',
       candidates.length === 0 ? 'there is none' : `these are: ${candidates.map(({ title }) => title).join(', ')}`,
-      'see the open problems with: proxroll status',
+      rich`see the open problems with: ${cmd`proxroll status`}`,
     );
   if (!(await actions.acceptMachine(record.title)))
     throw new CommandRefusedError(`${record.title} was not accepted`, 'a run or a refresh is in progress', 'try again when it has ended');
@@ -109,7 +110,7 @@ function selectMachines(inventory: Inventory, name: string): Inventory {
   throw new CommandRefusedError(
     `the last check for updates found no node, guest or machine named ${name}`,
     '',
-    'list them with: proxroll updates; if the machine is new, add --refresh',
+    rich`list them with: ${cmd`proxroll updates`}; if the machine is new, add --refresh`,
   );
 }
 

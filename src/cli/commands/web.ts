@@ -8,6 +8,7 @@ import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';
 import { summarizeSchedules } from '../../web/dashboard/schedule-summary.ts';
 import { findOrphanedDrain } from '../orphaned-drain.ts';
+import { addCommandRanges } from '../../model/text/command-ranges.ts';
 
 export function addWebUiCliCommand(program: Command, session: CliSession): void {
   const web = program
@@ -68,7 +69,7 @@ export function addWebUiCliCommand(program: Command, session: CliSession): void 
     .action(async () => {
       const { readLine, login } = session.environment.page;
       const answer = await handleWebUiActionRequest(session, await readLine(), login);
-      session.environment.out.write(`${JSON.stringify(toStored(answer, webUiResultLayout))}\n`);
+      session.environment.out.write(`${JSON.stringify(addCommandRanges(toStored(answer, webUiResultLayout)))}\n`);
     });
 }
 

@@ -12,17 +12,18 @@ import { formatRevertCommand, describeTemporaryChange } from '../../model/run/te
 import { PauseError } from '../../model/run/pause.ts';
 import { ShellError, type ShellErrorKind } from '../../ports/shell.ts';
 import { DiskFullError } from '../../ports/store.ts';
-import { wrapAdvice, wrapWithIndent } from '../../report/terminal/text-layout.ts';
+import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { InvalidConfigError, CommandRefusedError } from './errors.ts';
 import { type ErrorCode } from './error-codes.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface ErrorExplanation {
   readonly headline: string;
   /** The evidence, such as a command's output. Empty if there is nothing to add to `headline`. */
   readonly evidence: string;
-  readonly advice: string;
+  readonly advice: RichText;
   readonly exit: ExitCode;
   readonly code: ErrorCode;
 }
@@ -43,7 +44,7 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       headline: `the configuration has ${pluralize(error.problems.length, 'problem')}; nothing was changed`,
       evidence: '',
-      advice: `correct the file, then check it with: proxroll ${formatConfigOption(error.problems)}config check`,
+      advice: rich`correct the file, then check it with: ${cmd`proxroll ${formatConfigOption(error.problems)}config check`}`,
       exit: Exit.usage,
       code: 'invalid-config',
     };
@@ -54,7 +55,7 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       headline: `${error.host} returned output that proxroll cannot parse`,
       evidence: `\`${error.command}\`, ${error.field}: ${error.evidence}`,
-      advice: 'run that command on the node yourself; if its output looks right, make a bug report: proxroll bundle',
+      advice: rich`run that command on the node yourself; if its output looks right, make a bug report: ${cmd`proxroll bundle`}`,
       exit: Exit.blocked,
       code: 'unparsable-output',
     };
@@ -70,13 +71,16 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       headline: `the journal of run ${error.run} cannot be read`,
       evidence: error.detail,
-      advice: [
-        ...(error.before?.temporaryChanges ?? []).map(
-          (change) =>
-            `${describeTemporaryChange(change)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(change)}`,
-        ),
-        `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
-      ].join('; '),
+      advice: joinText(
+        [
+          ...(error.before?.temporaryChanges ?? []).map(
+            (change) =>
+              rich`${describeTemporaryChange(change)}, according to the part of the journal that is still readable; if this change is still in place, undo it with: ${formatRevertCommand(change)}`,
+          ),
+          `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
+        ],
+        '; ',
+      ),
       exit: Exit.blocked,
       code: 'journal-damaged',
     };
@@ -87,19 +91,19 @@ export function explainError(error: unknown): ErrorExplanation {
 }
 
 /** @param then - What to do once the disk can be written again. */
-export function explainUnwritableDisk(error: unknown, then: string): ErrorExplanation | undefined {
+export function explainUnwritableDisk(error: unknown, then: RichText): ErrorExplanation | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code, path = 'a file', message: evidence } = error as NodeJS.ErrnoException;
   const exit = Exit.blocked;
   if (error instanceof DiskFullError || code === 'ENOSPC' || code === 'EDQUOT') {
     const headline = `the disk that holds ${error instanceof DiskFullError ? '/var/lib/proxroll' : path} is full`;
-    return { headline, evidence, advice: `free space there, then: ${then}`, exit, code: 'disk-unwritable' };
+    return { headline, evidence, advice: rich`free space there, then: ${then}`, exit, code: 'disk-unwritable' };
   }
   if (code !== 'EROFS') return undefined;
   return {
     headline: `${path} is on a read-only file system`,
     evidence,
-    advice: `check dmesg for disk errors, then: ${then}`,
+    advice: rich`check dmesg for disk errors, then: ${then}`,
     exit,
     code: 'disk-unwritable',
   };
@@ -160,8 +164,7 @@ function explainBug(error: unknown): ErrorExplanation {
   return {
     headline: 'this is a bug in proxroll',
     evidence: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
-    advice:
-      "check the state of the run: proxroll status; then repeat the command with --debug and report its output to proxroll's maintainers",
+    advice: rich`check the state of the run: ${cmd`proxroll status`}; then repeat the command with --debug and report its output to proxroll's maintainers`,
     exit: Exit.bug,
     code: 'bug',
   };
@@ -182,7 +185,7 @@ export function formatCliError(error: unknown, { width, debug }: ErrorFormatOpti
     ...wrapWithIndent('proxroll: ', explanation.headline, width),
     ...problems.map((problem) => `  ${problem}`),
     ...(explanation.evidence === '' ? [] : wrapWithIndent('    seen: ', explanation.evidence, width)),
-    ...(explanation.advice === '' ? [] : wrapAdvice('    next: ', explanation.advice, width)),
+    ...(explanation.advice === '' ? [] : wrapWithIndent('    next: ', explanation.advice, width)),
     ...stack,
     '',
   ].join('\n');

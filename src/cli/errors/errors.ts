@@ -2,13 +2,14 @@
 import { formatConfigProblem, type ConfigProblem } from '../../config/load.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { getDefaultErrorCode, type ErrorCode } from './error-codes.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export class CommandRefusedError extends Error {
   override readonly name = 'CommandRefusedError';
   constructor(
     readonly headline: string,
     readonly evidence: string,
-    readonly advice: string,
+    readonly advice: RichText,
     readonly exit: ExitCode = Exit.usage,
     readonly code: ErrorCode = getDefaultErrorCode(exit),
   ) {
@@ -35,7 +36,7 @@ export function createNotProxmoxError(evidence: string): CommandRefusedError {
   return new CommandRefusedError(
     'this machine is not a Proxmox VE node',
     evidence,
-    'install and run proxroll on one node of the cluster; to try it on this machine: proxroll demo',
+    rich`install and run proxroll on one node of the cluster; to try it on this machine: ${cmd`proxroll demo`}`,
     Exit.usage,
     'not-proxmox',
   );
@@ -68,7 +69,13 @@ export function createUnknownNodeError(names: readonly string[], known: readonly
 }
 
 export function createUnknownRunError(run: string): CommandRefusedError {
-  return new CommandRefusedError(`there is no run ${run}`, '', 'see the runs with: proxroll history', Exit.usage, 'unknown-run');
+  return new CommandRefusedError(
+    `there is no run ${run}`,
+    '',
+    rich`see the runs with: ${cmd`proxroll history`}`,
+    Exit.usage,
+    'unknown-run',
+  );
 }
 
 export function createAmbiguousRunError(name: string, runs: readonly string[]): CommandRefusedError {

@@ -7,12 +7,13 @@ import { InvalidConfigError } from '../errors/errors.ts';
 import { Exit, type ExitCode } from '../errors/exit-codes.ts';
 import { advice, named, number, object, oneOf, optional, renderJson, text } from './json-type.ts';
 import { configProblems } from './setup.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export interface JsonError {
   readonly code: ErrorCode;
   readonly message: string;
   readonly evidence: string;
-  readonly advice: string;
+  readonly advice: RichText;
   readonly exitCode: ExitCode;
   readonly problems?: readonly ConfigProblem[];
 }

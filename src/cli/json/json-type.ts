@@ -3,7 +3,7 @@
  * same names in both. The zod schemas are built on demand, because only the generator of the JSON Schemas needs them.
  */
 import { z } from 'zod';
-import { listAdviceCommands } from '../../model/text/advice-parts.ts';
+import { listCommands, MarkedText, type RichText } from '../../model/text/rich-text.ts';
 
 /** A field that has been renamed is printed twice. Below each copy, only the names of that generation appear. */
 type Names = 'both' | 'current' | 'deprecated';
@@ -40,7 +40,10 @@ export function verbatim<T>(toSchema: () => z.ZodType): JsonType<T> {
   return { toSchema, render: (value) => value };
 }
 
-export const text = verbatim<string>(() => z.string());
+export const text: JsonType<RichText> = {
+  toSchema: () => z.string(),
+  render: (value) => (value instanceof MarkedText ? String(value) : value),
+};
 export const number = verbatim<number>(() => z.number());
 export const boolean = verbatim<boolean>(() => z.boolean());
 export const texts = list(text);
@@ -52,13 +55,13 @@ export const flag = optional(boolean);
 export const internalField: Field<unknown> = [{ toSchema: () => z.never(), render: () => undefined }, '', { isInternal: true }];
 
 /** A text that may contain commands to paste. They are listed in the field `commands`. */
-export const advice: JsonType<string> = {
+export const advice: JsonType<RichText> = {
   ...text,
   companion: {
     name: 'commands',
     toSchema: () => z.array(z.string()).describe('The shell commands that the advice in this object contains.'),
     derive: (value) => {
-      const commands = listAdviceCommands(value);
+      const commands = listCommands(value);
       return commands.length === 0 ? undefined : commands;
     },
   },

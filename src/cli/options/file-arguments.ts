@@ -1,6 +1,7 @@
 /** Reads and writes files that are named on the command line, and explains failures in plain words. */
 import type { CliEnvironment } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Reads a file that was named on the command line.
@@ -11,12 +12,12 @@ import { CommandRefusedError } from '../errors/errors.ts';
 export async function readFileNamedOnCommandLine(
   { readText }: Pick<CliEnvironment, 'readText'>,
   file: string,
-  expected: string,
+  expected: RichText,
 ): Promise<string> {
   try {
     return await readText(file);
   } catch (error) {
-    throw toFileRefusal(error, file, 'read', `specify ${expected}`);
+    throw toFileRefusal(error, file, 'read', rich`specify ${expected}`);
   }
 }
 
@@ -30,7 +31,7 @@ export async function writeFileNamedOnCommandLine(file: string, write: () => Pro
 }
 
 /** Converts a file system error into a `CommandRefusedError` with advice. Any other error is returned unchanged. */
-function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', next: string): unknown {
+function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', next: RichText): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (typeof code !== 'string') return error;
   switch (code) {
@@ -46,7 +47,7 @@ function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', n
       return new CommandRefusedError(`${file} is a folder, not a file`, '', next);
     case 'EACCES':
     case 'EPERM':
-      return new CommandRefusedError(`${file} cannot be ${verb}: permission denied`, '', `${next}, or run the command as root`);
+      return new CommandRefusedError(`${file} cannot be ${verb}: permission denied`, '', rich`${next}, or run the command as root`);
     case 'ENOSPC':
     case 'EDQUOT':
       return new CommandRefusedError(`${file} is incomplete: the disk is full`, message, 'free some space, or write the file elsewhere');

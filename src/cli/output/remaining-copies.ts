@@ -7,14 +7,15 @@ import { listOpenProblems } from '../../model/records/open-problems.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
 import { pluralize } from '../../model/text/format.ts';
-import { formatTitledBlock, wrapAdvice } from '../../report/terminal/text-layout.ts';
+import { formatTitledBlock, wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
   const recorded = (await actions.readMachineRecords()).filter(({ copies = [] }) => copies.length > 0);
   if (recorded.length === 0) return;
   const records = await actions.omitDeletedCopies(recorded);
-  const format = (advice: string): readonly string[] => wrapAdvice('  ', advice, session.textOptions().width);
+  const format = (advice: RichText): readonly string[] => wrapWithIndent('  ', advice, session.textOptions().width);
   const lines = [
     ...formatTitledBlock('proxroll has left these snapshots. To delete one:', records.flatMap(listSnapshotRemovals).flatMap(format)),
     ...formatTitledBlock(
@@ -29,13 +30,13 @@ export async function printRemainingCopies(session: CliSession, actions: CliActi
 }
 
 /** The snapshots of a destroyed guest have gone with it. */
-function listSnapshotRemovals(record: MachineRecord): readonly string[] {
+function listSnapshotRemovals(record: MachineRecord): readonly RichText[] {
   const { guest, isGone, copies = [] } = record;
   if (guest === undefined || isGone === true) return [];
   return copies.flatMap(({ name, backup, state, isReleased }) =>
     name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : `${isReleased === true ? record.title : describeGuest(record)}${describeOnlyCopyRisk(record)}, on its node: ${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`,
+      : rich`${isReleased === true ? record.title : describeGuest(record)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`,
   );
 }
 
@@ -44,11 +45,11 @@ function describeOnlyCopyRisk(record: MachineRecord): string {
   return isDamaged ? ' (not before the guest runs, because after a failed rollback the snapshot is the only copy of its disk)' : '';
 }
 
-function listBackupRemovals(record: MachineRecord): readonly string[] {
+function listBackupRemovals(record: MachineRecord): readonly RichText[] {
   return (record.copies ?? []).filter(isRemainingBackup).map(({ name = '', backup: { node } = { node: '' }, state }) => {
     // A turn may have relied on the administrator's own backup.
     const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
-    return `${describeGuest(record)}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;
+    return rich`${describeGuest(record)}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;
   });
 }
 

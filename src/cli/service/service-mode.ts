@@ -157,7 +157,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'busy':
       return { level: 'err', text: `nothing was started: ${outcome.holder} holds the cluster lock` };
     case 'held':
-      return { level: 'warning', text: formatHoldStatus(outcome.hold) };
+      return { level: 'warning', text: String(formatHoldStatus(outcome.hold)) };
     case 'needs-operator': {
       const { run, paused } = outcome.state;
       const { node } = findDrainedNode(outcome.state) ?? {};

@@ -23,6 +23,7 @@ import type { SiteFacts } from './protection.ts';
 import { suggestSchedules } from './schedule-lines.ts';
 import { formatSection } from './yaml-text.ts';
 import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 export interface ConfigFileText {
   readonly file: string;
@@ -46,7 +47,8 @@ export async function suggestConfig(runtime: Runtime, existing: ConfigFileText):
   const cluster = await discoverCluster(runtime);
   const jobs = await readJobs(cluster, runtime);
   for (const fact of [cluster.guests, cluster.storages, jobs])
-    if (!fact.known) throw new CommandRefusedError('nothing was suggested, because the cluster cannot be read', fact.why, 'proxroll check');
+    if (!fact.known)
+      throw new CommandRefusedError('nothing was suggested, because the cluster cannot be read', fact.why, cmd`proxroll check`);
   const site: SiteFacts = { cluster, config, jobs: valueOrDefault(jobs, []) };
   const profiles = await readGuestProfiles(await listGuestUpdateStatuses(runtime, cluster, []), cluster, runtime);
   const guests = formatSection('guests', [...suggestPolicy(config), ...formatSection('patch', suggestAllGuests(profiles, site))]);

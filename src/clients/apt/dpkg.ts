@@ -7,6 +7,7 @@ import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { driverPackagePatterns } from '../../model/packages/drivers.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Returns the output of `dpkg --audit`, which is empty if all packages are fully installed. */
 export const dpkgAuditQuery: Query<string> = rawQuery(
@@ -69,10 +70,10 @@ export function listPackagesNeedingReinstall(audit: string): readonly string[] {
  * Returns the commands that repair the packages in the output of `dpkg --audit`. A new package that was interrupted during unpacking needs
  * `--reinstall` instead of `apt-get -f install`, because apt considers it installed (seen with apt 2.6).
  */
-export function formatDpkgRepairCommands(audit: string): string {
+export function formatDpkgRepairCommands(audit: string): RichText {
   const toReinstall = listPackagesNeedingReinstall(audit);
   // The commands are joined with `;` and not `&&`, because `dpkg --configure` may fail on packages that only `apt-get` can repair.
-  return `dpkg --configure -a; apt-get ${toReinstall.length === 0 ? '-f install' : `install --reinstall ${toReinstall.join(' ')}`}`;
+  return rich`${cmd`dpkg --configure -a`}; ${cmd`apt-get ${toReinstall.length === 0 ? '-f install' : `install --reinstall ${toReinstall.join(' ')}`}`}`;
 }
 
 /**
@@ -268,7 +269,7 @@ export function pickVersionsComparedBetweenNodes(installed: InstalledVersions): 
 /** Summarizes the output of `dpkg --audit`. `repair` holds the commands that finish the installation. */
 export function summarizeDpkgAudit(
   audit: string,
-): 'none' | { readonly names: readonly string[]; readonly isDpkgRunning: boolean; readonly repair: string } {
+): 'none' | { readonly names: readonly string[]; readonly isDpkgRunning: boolean; readonly repair: RichText } {
   if (audit.trim() === '') return 'none';
   return { names: listPackagesInDpkgAudit(audit), isDpkgRunning: wasDpkgBusyDuringAudit(audit), repair: formatDpkgRepairCommands(audit) };
 }

@@ -4,6 +4,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { DeliveryResult } from '../../model/notifications/receiver.ts';
 import { HttpRequestError, type HttpResponse, type HttpRequest, type HttpClient } from '../../ports/http.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /** The time that a notification service has to respond. After a timeout, the notification is retried later. */
 export const notificationTimeoutMs = 10_000;
@@ -96,7 +97,7 @@ export class WebServiceError extends Error {
   constructor(
     readonly kind: 'silent' | 'lost' | 'refused',
     message: string,
-    readonly advice: string,
+    readonly advice: RichText,
   ) {
     super(message);
   }

@@ -78,7 +78,7 @@ function buildButton({ label, url }: NotificationLink): object {
  */
 function buildEmbed(message: NotificationMessage): object {
   const title = truncateWithEllipsis(escapeMarkdown(toSingleLine(formatNotificationSubject(message))), limits.title);
-  const description = truncateWithEllipsis(escapeMarkdown(message.text), limits.description);
+  const description = truncateWithEllipsis(escapeMarkdown(String(message.text)), limits.description);
   const footer = truncateWithEllipsis(
     [message.run === undefined ? '' : `run ${message.run}`, 'proxroll'].filter((part) => part !== '').join(' · '),
     limits.footer,
@@ -88,7 +88,7 @@ function buildEmbed(message: NotificationMessage): object {
   for (const fact of toShortNotification(message).facts.slice(0, limits.fields)) {
     const field = {
       name: truncateWithEllipsis(escapeMarkdown(fact.name), limits.name),
-      value: truncateWithEllipsis(escapeMarkdown(fact.value), limits.value),
+      value: truncateWithEllipsis(escapeMarkdown(String(fact.value)), limits.value),
     };
     remainingLength -= field.name.length + field.value.length;
     if (remainingLength < 0) break;

@@ -6,6 +6,7 @@ import { listBlockingAlerts } from '../../gates/alertmanager/alerts.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { AlertmanagerFacts, DesiredSilence } from '../../model/run/silence.ts';
 import type { Runtime } from '../context/runtime.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 type AlertmanagerRuntime = Pick<Runtime, 'config' | 'ports' | 'logins'>;
 
@@ -20,7 +21,7 @@ export function connectToAlertmanager({ config, logins, ports }: AlertmanagerRun
   const { server, token, login, ca_file } = settings;
   const credentials = (token ?? login ?? ca_file) === undefined ? {} : logins?.['alertmanager'];
   if (credentials === undefined || 'key' in credentials || 'user' in credentials)
-    throw new WebServiceError('refused', 'the credentials for Alertmanager cannot be read', 'proxroll config check');
+    throw new WebServiceError('refused', 'the credentials for Alertmanager cannot be read', cmd`proxroll config check`);
   return new AlertmanagerClient(server, credentials, ports.http);
 }
 

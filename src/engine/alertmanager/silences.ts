@@ -16,6 +16,7 @@ import { retractRunWarning } from '../waiting/unresponsive-hosts.ts';
 import { connectToAlertmanager } from './connection.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { repeatInBackground } from '../waiting/background.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 interface SilenceState {
   /** Makes silence updates run one at a time. Otherwise concurrently patched machines and the background renewal would race. */
@@ -171,7 +172,7 @@ async function reconcileOrWarn(headline: string, context: RunContext): Promise<b
     return true;
   }
   if (!listOpenWarnings(context).some((warning) => warning.headline === headline))
-    await context.record({ type: 'warned', subject: warningSubject, headline, advice: `${failure.advice} (${failure.message})` });
+    await context.record({ type: 'warned', subject: warningSubject, headline, advice: rich`${failure.advice} (${failure.message})` });
   return false;
 }
 

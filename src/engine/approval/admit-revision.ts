@@ -20,6 +20,7 @@ import { listHooksOfSteps } from '../hooks/plan-hooks.ts';
 import { createLostHookPause, giveUpAfterHook, listLostAfterCalls } from '../hooks/lost-hooks.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { listGuestsDisruptedBySteps } from './disrupted-guests.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function getAdmittedPlan(context: RunContext): Plan {
   const { plan } = context.state();
@@ -102,26 +103,26 @@ function formatWidening({ subject, what }: PlanWidening): string {
 
 function createWideningPause(widenings: readonly PlanWidening[], id: string): PauseError {
   const all = widenings.map(formatWidening).join('; ');
-  const accept = `to continue with these changes: proxroll resume --accept ${id}`;
+  const accept = rich`to continue with these changes: ${cmd`proxroll resume --accept ${id}`}`;
   const acceptable = [{ id, subject: 'plan', headline: all }];
   if (widenings.some(({ kind }) => kind === 'undo'))
     return new PauseError('plan.moved', {
       headline: 'the run can no longer undo what a hook has done',
       evidence: all,
-      advice: `restore the hook in the configuration, then: proxroll resume; or undo it by hand, then: proxroll resume --accept ${id}`,
+      advice: rich`restore the hook in the configuration, then: ${cmd`proxroll resume`}; or undo it by hand, then: ${cmd`proxroll resume --accept ${id}`}`,
       acceptable,
     });
   if (!widenings.every(isAboutPackages))
     return new PauseError('plan.moved', {
       headline: 'the run would now do more than its plan announced',
       evidence: all,
-      advice: `${accept}; or end the run: proxroll cancel`,
+      advice: rich`${accept}; or end the run: ${cmd`proxroll cancel`}`,
       acceptable,
     });
   return new PauseError('plan.moved', {
     headline: `the pending updates on ${formatList(widenings.map(({ subject }) => subject))} have changed since the plan was made`,
     evidence: widenings.length === 1 ? widenings.map(({ what }) => what).join() : all,
-    advice: `${accept}; or, to always accept other packages, set "on_repository_change: continue", then: proxroll resume; or end the run: proxroll cancel`,
+    advice: rich`${accept}; or, to always accept other packages, set "on_repository_change: continue", then: ${cmd`proxroll resume`}; or end the run: ${cmd`proxroll cancel`}`,
     acceptable,
   });
 }

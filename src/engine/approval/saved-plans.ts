@@ -12,6 +12,7 @@ import { findCounterAheadOfClock, getPlanCounter } from '../stored-runs/counter.
 import { buildRunCliArguments, type RunRequest } from '../service-options/run-request.ts';
 import { listApprovedDigests } from './approval-file.ts';
 import { markUpToDateSkips } from '../../compat/up-to-date.ts';
+import { restoreCommands, addCommandRanges } from '../../model/text/command-ranges.ts';
 
 const maxSavedPlans = 50;
 
@@ -38,7 +39,7 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
   const others = names.filter((other) => !duplicates.includes(other));
   const counter = (await findCounterAheadOfClock(store, others, plan.takenAtMs)) ?? plan.takenAtMs;
   const name = `${String(counter).padStart(14, '0')}-${digest}.json`;
-  await store.write(getPlanPath(name), `${JSON.stringify(toStored({ ...plan, findings }, savedPlanLayout))}\n`);
+  await store.write(getPlanPath(name), `${JSON.stringify(addCommandRanges(toStored({ ...plan, findings }, savedPlanLayout)))}\n`);
   const oldest = others.slice(0, Math.max(0, others.length + 1 - maxSavedPlans));
   // The plans of a nightly schedule must not push out the plan that is approved for a monthly one.
   const approved = oldest.length === 0 ? [] : await listApprovedDigests(store);
@@ -88,7 +89,7 @@ async function readPlan(
 ): Promise<{ readonly plan: Plan; readonly findings?: readonly Finding[] } | undefined> {
   const text = await store.read(getPlanPath(name));
   if (text === undefined) return undefined;
-  const stored = fromStored(JSON.parse(text), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
+  const stored = fromStored(restoreCommands(JSON.parse(text)), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
   const { findings, ...masked } = maskOldDocument(stored, text);
   const plan = markUpToDateSkips(masked);
   return findings === undefined ? { plan } : { plan, findings };

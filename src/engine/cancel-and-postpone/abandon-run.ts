@@ -31,6 +31,7 @@ import { recordPartialResult } from '../steps/partial-result.ts';
 import { needsUndo } from '../../gates/run-control/postponement.ts';
 import { PauseError, type Postponement } from '../../model/run/pause.ts';
 import { formatCauseWithoutAdvice, toNoteFields } from '../../model/run/cause.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Reverts as many temporary changes as possible and ends the run. The last journal entry lists the changes that are still in place.
@@ -66,7 +67,7 @@ export async function endPostponedRun(postponed: Postponement, context: RunConte
     throw new PauseError('undo.failed', {
       headline: `the run cannot undo all of its changes after this obstacle: ${postponed.headline}`,
       evidence: remaining.map(describeTemporaryChange).join('; '),
-      advice: 'to see why: proxroll status; fix that, then: proxroll resume',
+      advice: rich`to see why: ${cmd`proxroll status`}; fix that, then: ${cmd`proxroll resume`}`,
     });
   const damaged = await checkHealthAfterCancellation(ending);
   await throwIfPauseOrCancelRequested('the run has undone its temporary changes', context);
@@ -188,7 +189,7 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
         type: 'warned',
         subject: node,
         headline: `temporary systemd units that this run started may still be running on ${node}: ${error.message}`,
-        advice: `on ${node}: systemctl stop 'proxroll-*${run}*'`,
+        advice: rich`on ${node}: ${cmd`systemctl stop 'proxroll-*${run}*'`}`,
       });
   }
 }

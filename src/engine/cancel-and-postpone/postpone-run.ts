@@ -11,6 +11,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { createNextWindowPause, getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import { hasHookRefused } from '../../model/hooks/hook.ts';
 import { replaceRetryCommand } from '../../model/run/retry-advice.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** @returns The pause that applies, or the postponement that has been journaled. */
 export async function postponeIfHarmless(pause: PauseError, context: RunContext): Promise<PauseError | Postponement> {
@@ -52,9 +53,9 @@ function toEvent(pause: PauseError, state: RunState): RunEvent {
 }
 
 /** The advice of a pause is about resuming or cancelling its run. */
-function adviseNewRun({ code, reason }: PauseError, state: RunState): string {
-  const run = `proxroll ${formatCommandWithScope('run', state)}`;
-  if (code === 'plan.moved') return `review the new plan: proxroll ${formatCommandWithScope('plan', state)}`;
-  if (code === 'run.deadline') return `raise deadlines.run; to patch the remaining machines now: ${run}`;
+function adviseNewRun({ code, reason }: PauseError, state: RunState): RichText {
+  const run = cmd`proxroll ${formatCommandWithScope('run', state)}`;
+  if (code === 'plan.moved') return rich`review the new plan: ${cmd`proxroll ${formatCommandWithScope('plan', state)}`}`;
+  if (code === 'run.deadline') return rich`raise deadlines.run; to patch the remaining machines now: ${run}`;
   return replaceRetryCommand(reason.advice, run);
 }

@@ -12,6 +12,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
 import { readTurn } from '../turns/turn-state.ts';
 import { hasWave } from '../journal/turn-waves.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export async function listUnfinishedMachines(context: RunContext): Promise<readonly UnfinishedMachine[]> {
   const state = context.state();
@@ -35,16 +36,16 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
     return stepState && getEffectiveStepStatus(stepState);
   };
   const reboot = getStatus('reboot');
-  const runAgain = `proxroll run${formatScheduleOption(state.schedule?.name)}`;
+  const runAgain = cmd`proxroll run${formatScheduleOption(state.schedule?.name)}`;
   const { upgrade } = readTurn(state, node);
   if (upgrade === 'running' || upgrade === 'interrupted')
-    return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: `on ${node}: dpkg --audit` }];
+    return [{ code: 'turn.interrupted', headline: 'its upgrade may be incomplete', advice: rich`on ${node}: ${cmd`dpkg --audit`}` }];
   if (reboot === 'in-flight')
-    return [{ code: 'turn.interrupted', headline: 'its reboot was not completed', advice: `check the node, then: ${runAgain}` }];
+    return [{ code: 'turn.interrupted', headline: 'its reboot was not completed', advice: rich`check the node, then: ${runAgain}` }];
   if (reboot === 'done')
     return getStatus('rejoin') === 'done'
       ? []
-      : [{ code: 'turn.interrupted', headline: 'rebooted, but not verified', advice: 'proxroll check' }];
+      : [{ code: 'turn.interrupted', headline: 'rebooted, but not verified', advice: cmd`proxroll check` }];
   if (upgrade === 'untouched') return [];
   // An ordinary run would find no reason to reboot a node that has nothing left to install.
   const isOnlyRequested = state.plan?.nodePlans.some((plan) => plan.node === node && plan.rebootReasons.includes(rebootAlwaysReason));
@@ -53,11 +54,11 @@ function describeInterruptedNode(node: string, state: RunState): readonly Cause[
       {
         code: 'restart.due',
         headline: 'upgraded, but not rebooted',
-        advice: isOnlyRequested === true ? `proxroll run --reboot-only ${node}` : runAgain,
+        advice: isOnlyRequested === true ? cmd`proxroll run --reboot-only ${node}` : runAgain,
       },
     ];
   const isVerified = hasWave({ waves }, 'after', node) && (getStatus('rejoin') ?? 'done') === 'done';
-  return isVerified ? [] : [{ code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: 'proxroll check' }];
+  return isVerified ? [] : [{ code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: cmd`proxroll check` }];
 }
 
 async function describeInterruptedMachine(machinePlan: MachinePlan, context: RunContext): Promise<readonly Cause[]> {

@@ -29,6 +29,7 @@ import type { GuestFacts } from '../../model/guests/guest.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import type { RunConfig } from '../../config/run-config.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -128,7 +129,7 @@ export interface MachinePatchStage {
   /** True if the stage changes the nodes or their network, so that it waits while another run has reserved the nodes. */
   readonly affectsNodes?: true;
   /** The command that prints example configuration for this stage's machines. */
-  readonly configHintCommand?: string;
+  readonly configHintCommand?: RichText;
   /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: RunConfig): number;
   /** Returns a reason to skip this machine because of the results of machines that were patched earlier, or `undefined` to patch it. */

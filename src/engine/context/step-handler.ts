@@ -11,6 +11,7 @@ import { buildMachineStepId } from '../turns/step-ids.ts';
 import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 import type { PackageSet } from '../../model/packages/package-set.ts';
 import type { MachineStageName, MachineStepName } from '../../model/plan/machine-steps.ts';
+import { isRichText, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
@@ -61,7 +62,7 @@ export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecov
   onTimeout(
     step: S,
     evidence: string,
-    advice?: string,
+    advice?: RichText,
     limit?: StepLimit,
   ): { readonly code: PauseCode; readonly reason: PauseReasonTemplate };
   /** Replaces `onTimeout` if the step's last attempt is known to be over, so that there is nothing to wait for. */
@@ -78,7 +79,7 @@ export function formatInTime(limit: StepLimit = 'deadline'): string {
 /** Describes a step that has not reached its goal yet. */
 export interface PendingStepStatus {
   readonly evidence: string;
-  readonly advice?: string;
+  readonly advice?: RichText;
   /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
   /** The problems that the administrator may override with `--accept` if the step times out while they persist. */
@@ -117,14 +118,14 @@ export type StepProbeResult =
 export function createPauseOnTimeoutHandler(
   code: PauseCode,
   headline: (node: string, inTime: string) => string,
-  advice: string | ((node: string, retryCommand: string) => string),
+  advice: RichText | ((node: string, retryCommand: RichText) => RichText),
 ): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
   return ({ node }, evidence, _probeAdvice, limit) => ({
     code,
     reason: {
       headline: headline(node, formatInTime(limit)),
       evidence,
-      advice: typeof advice === 'string' ? advice : (retry) => advice(node, retry),
+      advice: isRichText(advice) ? advice : (retry) => advice(node, retry),
     },
   });
 }

@@ -10,6 +10,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { minutesToMs } from '../waiting/step-limits.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { DesiredSilence } from '../../model/run/silence.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Alertmanager may run in a guest that the previous node's reboot has restarted, so it gets some time to come back. */
 const unreachableTimeoutMs = 10 * 60_000;
@@ -51,7 +52,7 @@ export async function findAlertObstacle(areGuestsDown: boolean, context: RunCont
     waitingFor: `this problem to clear: ${headline}`,
     advice,
     timeoutMs: areGuestsDown ? outageTimeoutMs : timeoutMs,
-    pause: new PauseError('check.blocked', { headline, evidence, advice: `${advice}; then: proxroll resume` }),
+    pause: new PauseError('check.blocked', { headline, evidence, advice: rich`${advice}; then: ${cmd`proxroll resume`}` }),
   };
 }
 

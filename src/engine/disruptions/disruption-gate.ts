@@ -8,6 +8,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { getStepHandler, minutesToMs } from '../waiting/step-limits.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
 import type { Obstacle } from './obstacles.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** How long to wait until nothing depends on the machine. Ten minutes are enough for another node to reboot or a DNS server to restart. */
 const timeoutMs = 10 * 60_000;
@@ -52,9 +53,13 @@ async function readDependencies(
 
 export function createUnsafeRebootPause(
   step: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>,
-  { why, fix }: { readonly why: string; readonly fix: string },
+  { why, fix }: { readonly why: string; readonly fix: RichText },
 ): PauseError {
-  return new PauseError('reboot.unsafe', { headline: describeRefusal(step), evidence: why, advice: (retry) => `${fix}; then: ${retry}` });
+  return new PauseError('reboot.unsafe', {
+    headline: describeRefusal(step),
+    evidence: why,
+    advice: (retry) => rich`${fix}; then: ${retry}`,
+  });
 }
 
 function describeRefusal({ node, kind }: Pick<Step, 'node'> & Partial<Pick<Step, 'kind'>>): string {

@@ -26,6 +26,7 @@ import { getStepDisruption } from '../../model/plan/step-disruption.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { hasGuestRecovered } from '../health/recovery-gate.ts';
 import { hasTurnFailed } from '../outcome/outcome.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const maxClusterStateAgeMs = 60_000;
 const guestNameTimeoutMs = 60_000;
@@ -181,7 +182,7 @@ async function waitForGuestList(context: RunContext): Promise<void> {
   const retry = {
     timeoutMs: minutesToMs(context.runtime.config.deadlines.rejoin),
     headline: 'cannot determine which guests will be interrupted',
-    advice: 'check the cluster with pvecm status, then: proxroll resume',
+    advice: rich`check the cluster with ${cmd`pvecm status`}, then: ${cmd`proxroll resume`}`,
   };
   await retryTransientErrors(retry, async () => unwrapQueryResultOrThrow((await context.refreshClusterState()).guests), context);
 }

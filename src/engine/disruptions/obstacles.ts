@@ -32,7 +32,7 @@ export function waitForObstaclesToClear(
     return {
       waitingFor,
       advice,
-      noticeKey: advice,
+      noticeKey: String(advice),
       timeoutMs: sinceMs + timeoutMs,
       limitMs: timeoutMs,
       onTimeout: () => {

@@ -11,6 +11,7 @@ import { isTransientError } from './transient-errors.ts';
 import { createUnresponsiveHostPause } from '../waiting/unresponsive-hosts.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { getStepHandler } from '../waiting/step-limits.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Returns the pause for an error, or `undefined` if the error is a bug. */
 export function convertErrorToPause(error: unknown, context: RunContext): PauseError | undefined {
@@ -23,14 +24,14 @@ export function convertErrorToPause(error: unknown, context: RunContext): PauseE
     return new PauseError('foreign.unparsable', {
       headline: `${error.host} returned output that proxroll cannot parse`,
       evidence: error.message,
-      advice: (retry) => `run the command manually and check its output, then: ${retry}`,
+      advice: (retry) => rich`run the command manually and check its output, then: ${retry}`,
     });
   const host = error instanceof ShellError || error instanceof CommandFailedError ? error.host : context.hosts.own;
   return createUnresponsiveHostPause(host, error, '');
 }
 
 function createStoppedPause(evidence: string): PauseError {
-  return new PauseError('asked', { headline: 'the run was asked to stop', evidence, advice: 'continue with: proxroll resume' });
+  return new PauseError('asked', { headline: 'the run was asked to stop', evidence, advice: rich`continue with: ${cmd`proxroll resume`}` });
 }
 
 function describeInterruptedStep({ step }: ProcessStoppedError, { runtime, state }: RunContext): string {

@@ -3,12 +3,13 @@ import { PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { isTransientError } from './transient-errors.ts';
 import { defaultMaxPollMs, waitUntil, type PollResult, type WaitContext } from '../waiting/wait.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export interface RetryOptions {
   readonly timeoutMs: number;
   /** Describes the operation that keeps failing, such as `cannot lock the cluster`. */
   readonly headline: string;
-  readonly advice: string;
+  readonly advice: RichText;
   /** Called once if the retries last long enough to be worth reporting. */
   readonly onLongWait?: (reason: PauseReason) => Promise<void>;
   /** Returns a clearer cause than the error message, if it can find one. It may throw a transient error. */

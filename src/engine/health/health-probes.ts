@@ -29,6 +29,7 @@ import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeSer
 import { compareSystemWithBaseline, readSystemBaseline, type SystemReading } from './system-health.ts';
 import { servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { ServerAddress } from '../../ports/net.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** This name is stored in journals, so it must not change. */
 const agentProbe = 'guest-agent';
@@ -67,7 +68,7 @@ export async function takeGuestBaseline(
   const retry = {
     timeoutMs: baselineTimeoutMs,
     headline: `${title} cannot be checked before its restart`,
-    advice: `on ${guest.node}: ${kind === 'qemu' ? `qm agent ${vmid} ping, and ` : ''}pvesm status; then: proxroll resume`,
+    advice: rich`on ${guest.node}: ${kind === 'qemu' ? rich`${cmd`qm agent ${vmid} ping`}, and ` : ''}${cmd`pvesm status`}; then: ${cmd`proxroll resume`}`,
   };
   const { ssh } = getMachineSshTarget(config, machineId);
   const { agent } = guest.config.known ? guest.config.value : {};

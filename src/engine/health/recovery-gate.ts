@@ -25,6 +25,7 @@ import type { MachineIdentity } from '../../gates/disruption/dependencies.ts';
 import { minutesToMs } from '../waiting/step-limits.ts';
 import { defaultMaxPollMs, waitForDuration, waitUntil, type PollResult, type Wait } from '../waiting/wait.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /** Concurrency is limited, because each ping of a guest agent uses about one CPU second on the node. */
 const maxConcurrentProbes = 4;
@@ -155,7 +156,7 @@ async function waitForBaselinesOrPause(
   throw new PauseError('guest.unresponsive', {
     headline: formatHeadline(formatShortList(damaged.map(({ title }) => title)), damaged.length === 1),
     evidence: problems.map(formatHealthProblem).join('; '),
-    advice: (retry) => `bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
+    advice: (retry) => rich`bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
     guestsDown: damaged.flatMap(({ guest }) => guest?.vmid ?? []),
     ...(unhealthyNodes.length === 0 ? {} : { unhealthyNodes }),
   });

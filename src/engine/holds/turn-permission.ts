@@ -7,6 +7,7 @@ import { getLocalShell, type RunContext } from '../context/run-context.ts';
 import type { PatchDurationEstimate } from '../context/runtime.ts';
 import { readClusterHold } from './cluster-hold.ts';
 import { assertEnoughTimeToPatchMachine } from '../maintenance-windows/time-left.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** @throws PauseError if the cluster is on hold, or too little time is left. */
 export async function assertTurnMayBegin(machine: string, parts: readonly PatchDurationEstimate[], context: RunContext): Promise<void> {
@@ -27,6 +28,6 @@ export async function assertClusterNotOnHold(machine: string, context: RunContex
   throw new PauseError('cluster.held', {
     headline: `${machine} was not started: a hold on the cluster began during the run`,
     evidence: summary === '' ? `${hold.path} exists` : `${hold.path}: ${summary}`,
-    advice: 'to patch the remaining machines now: proxroll resume',
+    advice: rich`to patch the remaining machines now: ${cmd`proxroll resume`}`,
   });
 }

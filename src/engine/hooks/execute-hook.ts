@@ -29,6 +29,7 @@ import { ProcessStoppedError } from '../requests/control-requests.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
 import { defaultMaxPollMs, waitUntil, type PendingPoll, type PollResult } from '../waiting/wait.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const pollMs = 500;
 const localCommandTimeoutMs = 2 * 60_000;
@@ -107,7 +108,7 @@ async function waitForHookExecution(execution: HookExecution, mask: Redact, cont
       throw new PauseError('hook.failed', {
         headline: `${formatHookTitle(execution)} has timed out, and systemd cannot stop it`,
         evidence: `${unit} is still running`,
-        advice: (retry) => `on ${context.hosts.own}: systemctl status ${unit}; once it has ended: ${retry}`,
+        advice: (retry) => rich`on ${context.hosts.own}: ${cmd`systemctl status ${unit}`}; once it has ended: ${retry}`,
       });
     },
   };
@@ -152,7 +153,7 @@ export function retryLocalCommand<T>(call: HookCall, context: RunContext, attemp
           throw new PauseError('hook.failed', {
             headline: `${formatHookTitle(call)} could not be run`,
             evidence: error.message,
-            advice: (retry) => `on ${context.hosts.own}: systemctl is-system-running; fix the error, then: ${retry}`,
+            advice: (retry) => rich`on ${context.hosts.own}: ${cmd`systemctl is-system-running`}; fix the error, then: ${retry}`,
           });
         },
       };

@@ -6,6 +6,7 @@ import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { findLastHookExecution } from './execute-hook.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /** Returns the hook's current settings, if they have an "after" command. */
 export function findAfterHookSettings(hook: string, context: RunContext): HookConfig | undefined {
@@ -33,7 +34,7 @@ export function createLostHookPause(call: HookCall): PauseError {
   return new PauseError('hook.failed', {
     headline: `${formatHookTitle(call)} cannot be run`,
     evidence: 'it is no longer configured, and its arguments were not stored',
-    advice: (retry) => `restore the hook in the configuration, then: ${retry}`,
+    advice: (retry) => rich`restore the hook in the configuration, then: ${retry}`,
   });
 }
 

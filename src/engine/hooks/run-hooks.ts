@@ -36,6 +36,7 @@ import { minutesToMs } from '../waiting/step-limits.ts';
 import { executeHookCommand, findLastHookExecution, hasMaskedFailure, retryLocalCommand } from './execute-hook.ts';
 import { createLostHookPause, findAfterHookSettings, giveUpAfterHook, isAfterCallLost } from './lost-hooks.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const minRetryDelayMs = 15_000;
 const maxRetryDelayMs = 120_000;
@@ -151,7 +152,7 @@ export async function warnAboutFailedHooks(failures: readonly PauseError[], cont
       type: 'warned',
       subject: context.hosts.own,
       headline: `${reason.headline} (${reason.evidence})`,
-      advice: 'to see which hook command has not succeeded yet, run: proxroll changes',
+      advice: rich`to see which hook command has not succeeded yet, run: ${cmd`proxroll changes`}`,
     });
 }
 
@@ -231,7 +232,7 @@ async function assertProgramTrusted(call: HookCall, context: RunContext): Promis
     throw new PauseError('hook.failed', {
       headline: `${formatHookTitle(call)} cannot be run`,
       evidence: problem.headline,
-      advice: (retry) => `on ${context.hosts.own}: ${problem.fix}; then: ${retry}`,
+      advice: (retry) => rich`on ${context.hosts.own}: ${problem.fix}; then: ${retry}`,
     });
 }
 
@@ -268,6 +269,6 @@ function createHookPause(call: HookCall, completion: HookCompletion, retryMs: nu
   return new PauseError('hook.failed', {
     headline: `${formatHookTitle(call)} ${hasRetried ? `was still not ready after ${formatDuration(retryMs)}` : describeHookResult(result, call.timeoutMs)}`,
     evidence: `${summarizeHookOutput(completion) || 'it printed nothing'}${unmasked}`,
-    advice: (retry) => `fix the cause${raise} or remove the hook from the configuration; then: ${retry}`,
+    advice: (retry) => rich`fix the cause${raise} or remove the hook from the configuration; then: ${retry}`,
   });
 }

@@ -5,6 +5,7 @@ import { formatBytes } from '../../model/text/format.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { decodeInventory, serializeInventory } from './inventory-format.ts';
 import { fitInventory, inventoryLimits } from './inventory-limits.ts';
+import { restoreCommands } from '../../model/text/command-ranges.ts';
 
 /** The file has a folder of its own, because the web UI is given access to whole folders. */
 export const inventoryPath = 'inventory/inventory.json';
@@ -47,7 +48,7 @@ function parseInventory(content: string): QueryResult<Inventory> {
   if (Buffer.byteLength(content) > fileBytes) return unknownValue(`it is larger than ${formatBytes(fileBytes)}`);
   let json: unknown;
   try {
-    json = JSON.parse(content);
+    json = restoreCommands(JSON.parse(content));
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return unknownValue('it is not valid JSON');

@@ -15,6 +15,7 @@ import type { WithholdingCause } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
+import { addCommandRanges, richTextSchema } from '../../model/text/command-ranges.ts';
 
 /** Much of the text comes from guests, so it is sanitized before it can reach a terminal. */
 const text = z.string().transform((value) => toSingleLine(value, maxReasonLength));
@@ -73,7 +74,7 @@ const rowSchema = z.object({
       keptBack: z.array(text),
       heldPackages: z.array(text),
       restartReasons: queryResult(z.array(text)),
-      manualRestartAdvice: text.exactOptional(),
+      manualRestartAdvice: richTextSchema.exactOptional(),
       rejectedVersions: z.array(text).exactOptional(),
       kernelPin: z
         .object({
@@ -95,7 +96,7 @@ const rowSchema = z.object({
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
   schedules: z.array(text).exactOptional(),
-  skipReason: z.object({ why: text, fix: text.exactOptional() }).exactOptional(),
+  skipReason: z.object({ why: text, fix: richTextSchema.exactOptional() }).exactOptional(),
   cveFixes: references,
 });
 
@@ -134,7 +135,7 @@ type References = z.infer<typeof references>;
 
 /** Returns the content of the inventory's file. */
 export function serializeInventory(inventory: Inventory): string {
-  return `${JSON.stringify(encodeInventory(inventory))}\n`;
+  return `${JSON.stringify(addCommandRanges(encodeInventory(inventory)))}\n`;
 }
 
 function encodeInventory({ refreshedAtMs, rows, ...rest }: Inventory): object {

@@ -13,6 +13,8 @@ import { OldDocumentMask } from '../../compat/old-documents.ts';
 import { fromStoredEvent, toStoredEvent } from '../../model/stored-names.ts';
 import { Timekeeper } from './timekeeper.ts';
 import { upgradeEvent } from '../../compat/events.ts';
+import { addCommandRanges, restoreCommands } from '../../model/text/command-ranges.ts';
+import { markOldAdviceFields } from '../../compat/old-advice.ts';
 
 /**
  * Increase this whenever a release adds a field or an event, because an earlier one would resume the run without obeying it. Later versions
@@ -132,7 +134,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     try {
       const stored = mask.maskDocument(parseLine(index, line, lastHash), line);
       const isCurrent = line.startsWith(`{"v":${journalVersion},`);
-      const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(stored.event, state?.warnings ?? []) };
+      const entry = isCurrent ? stored : { ...stored, event: upgradeEvent(markOldAdviceFields(stored.event), state?.warnings ?? []) };
       state = reduce(entry);
       entries.push(entry);
     } catch (error) {
@@ -192,7 +194,7 @@ class DamagedLineError extends Error {}
 function parseLine(index: number, line: string, before: string): JournalEntry {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(line);
+    parsed = restoreCommands(JSON.parse(line));
   } catch {
     throw new DamagedLineError('is not JSON');
   }
@@ -208,7 +210,7 @@ function parseLine(index: number, line: string, before: string): JournalEntry {
 }
 
 function serializeEntry({ seq, at, event, clock }: JournalEntry, before: string): { line: string; hash: string } {
-  const line = JSON.stringify({ v: journalVersion, seq, at, before, event: toStoredEvent(event), clock });
+  const line = JSON.stringify(addCommandRanges({ v: journalVersion, seq, at, before, event: toStoredEvent(event), clock }));
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 

@@ -12,6 +12,7 @@ import { isTransientError } from '../errors/transient-errors.ts';
 import { listTurnUpdates } from '../turns/turn-updates.ts';
 import { retireRecord } from '../records/match-cluster.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export async function endRejectionsOfVerifiedGuest(turn: MachinePlan, context: RunContext): Promise<void> {
   const { rejections = knownValue([]) } = context.getClusterState();
@@ -54,7 +55,7 @@ async function removeRejections(subject: string, ended: readonly Rejection[], co
   } catch (error) {
     if (!(error instanceof RejectionListError) && !isTransientError(error)) throw error;
     const headline = `rejections that have ended could not be removed: ${error.message}`;
-    await context.record({ type: 'warned', subject, headline, advice: 'to see them: proxroll reject' });
+    await context.record({ type: 'warned', subject, headline, advice: rich`to see them: ${cmd`proxroll reject`}` });
     return false;
   }
 }

@@ -24,6 +24,7 @@ import { formatShortList } from '../../model/text/format.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { buildWaveName } from '../journal/turn-waves.ts';
+import { cmd, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
@@ -119,7 +120,7 @@ function formatRestartNotes(need: RestartNeed | SkipReason, machinePlan: Machine
       {
         code: 'restart.due',
         headline: `cannot determine whether it needs a restart: ${need.why}`,
-        advice: `proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,
+        advice: cmd`proxroll plan${formatScheduleOption(context.state().schedule?.name)}`,
       },
     ];
   const { reasons, isDeferred } = need;
@@ -173,14 +174,14 @@ function getRebootSetting({ steps, lateRestart }: MachinePlan, context: RunConte
   return getMachineSettings(context.runtime.config, machine).reboot;
 }
 
-function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): string {
+function formatRestartAdvice(machinePlan: MachinePlan, context: RunContext): RichText {
   const { node, stage, steps, lateRestart } = machinePlan;
   if ((lateRestart !== undefined || steps.some(isRestartStep)) && !isRestartForbidden(machinePlan, context))
     return formatStageRestartCommand(stage);
   return formatAdviceToRestartByHand(node, context);
 }
 
-function formatAdviceToRestartByHand(node: string, context: RunContext): string {
+function formatAdviceToRestartByHand(node: string, context: RunContext): RichText {
   const { through } = context.hosts.get(node);
   return formatManualRestartAdvice(node, through && { ...through, node: through.node.name });
 }

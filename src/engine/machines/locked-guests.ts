@@ -18,6 +18,7 @@ import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
 import type { Cause } from '../../model/run/cause.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const staleLockWaitMs = 5 * 60_000;
 
@@ -87,11 +88,11 @@ export function waitForAnyUnlock(
 export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): Cause {
   if (isInBackupJob)
     return { code: 'guest.locked', headline: 'its backup lasted longer than the run could wait', advice: moveScheduleAdvice };
-  const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
+  const unlock = cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
   return {
     code: 'guest.locked',
     headline: 'it stayed locked',
     evidence: lock,
-    advice: `make sure that no task is using it, then on ${guest.node}: ${unlock}`,
+    advice: rich`make sure that no task is using it, then on ${guest.node}: ${unlock}`,
   };
 }

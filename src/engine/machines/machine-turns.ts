@@ -45,6 +45,7 @@ import { assertTurnMayBegin } from '../holds/turn-permission.ts';
 import { prefixCause, toNoteFields, type Cause } from '../../model/run/cause.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { buildWaveName, hasWave, parseWaveName } from '../journal/turn-waves.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -106,11 +107,11 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     else await releaseOrSkipLockedGuests(locked, stage, context);
   }
   if (errors.length > 0) throw errors[0];
-  const retry = `proxroll ${formatCommandWithScope('run', context.state())}`;
+  const retry = cmd`proxroll ${formatCommandWithScope('run', context.state())}`;
   const why: Cause = {
     code: 'turn.skipped',
     headline: `too many machines have failed: ${listCounted().join(', ')}`,
-    advice: `fix them, then: ${retry}`,
+    advice: rich`fix them, then: ${retry}`,
   };
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans)

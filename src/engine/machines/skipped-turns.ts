@@ -12,6 +12,7 @@ import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isGuestGoneAfterPause } from '../context/deleted-guests.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
@@ -38,7 +39,7 @@ export async function skipDeletedGuests(turns: readonly MachinePlan[], context: 
 }
 
 function describeSkip({ code, draft }: GuestSkippedError, context: RunContext): Cause {
-  const { headline, evidence, advice } = toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
+  const { headline, evidence, advice } = toPauseReason(draft, cmd`proxroll ${formatCommandWithScope('run', context.state())}`);
   return { code, headline, evidence, advice };
 }
 

@@ -43,6 +43,7 @@ import {
   type CauseCode,
 } from '../../model/run/cause.ts';
 import { buildWaveName, findWave } from '../journal/turn-waves.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
   const { node, stage } = machinePlan;
@@ -81,8 +82,7 @@ export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: 
 /** Runs the "after" hooks and ends the Alertmanager silences once a machine's update is over. Returns a message for each failed hook. */
 async function endMachineDisruptions(machine: string, outcome: 'success' | 'failed', context: RunContext): Promise<readonly Cause[]> {
   const failures = await endTurnDisruptions(machine, outcome, context);
-  const advice =
-    'the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: proxroll changes';
+  const advice = rich`the hook is tried once more at the end of the run; if it fails again, look up the command to run by hand with: ${cmd`proxroll changes`}`;
   return failures.map(({ code, reason }) => toCause(code, { ...reason, advice }));
 }
 
@@ -131,7 +131,7 @@ export async function handleMachineFailure(step: MachineStep, error: PauseError,
   }
   const { steps, undone } = undo;
   const why: Cause = { code: error.code, headline: reason.headline, evidence: reason.evidence };
-  const failed = { why: formatCause(why), undone: formatCause(undone), causes: [why, undone] } as const;
+  const failed = { why: String(formatCause(why)), undone: String(formatCause(undone)), causes: [why, undone] } as const;
   await context.record({ type: 'steps.planned', wave: buildWaveName('undo', step.node), steps, failed });
   await executeUndoSteps(step.node, context);
 }
@@ -150,7 +150,7 @@ function toHostFaultReason(step: MachineStep, error: PauseError, { why, remedy }
   return {
     headline: `${why}, which is no fault of the update: ${headline}`,
     evidence,
-    advice: `${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.node}` : advice}`,
+    advice: rich`${remedy}; then ${isStepOfKind(step, 'prove') ? `restart ${step.node}` : advice}`,
   };
 }
 
@@ -180,7 +180,7 @@ function judgeFailedRestart(step: MachineStep, { code }: PauseError, context: Ru
 
 /** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */
 function toFailureReason({ draft }: PauseError, context: RunContext): PauseReason {
-  return toPauseReason(draft, `proxroll ${formatCommandWithScope('run', context.state())}`);
+  return toPauseReason(draft, cmd`proxroll ${formatCommandWithScope('run', context.state())}`);
 }
 
 /** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */

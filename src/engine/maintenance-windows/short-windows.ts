@@ -5,6 +5,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { readEarlierRuns } from '../stored-runs/stored-runs.ts';
 import type { PatchDurationEstimate, Runtime } from '../context/runtime.ts';
 import { estimateMachineTurn, explainWindowsTooShort } from './time-left.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** @param run - The id of the run that has made the plan. A preview has none. */
 export async function listShortWindowFindings(plan: Plan, runtime: Runtime, run = ''): Promise<readonly Finding[]> {
@@ -20,7 +21,7 @@ export async function listShortWindowFindings(plan: Plan, runtime: Runtime, run 
       subject: 'cluster',
       headline: `no maintenance window is long enough for ${first.machine}`,
       evidence,
-      advice: `make a window longer in ${getSharedSettingKey(config, 'windows')}; or ignore the windows once: proxroll run --schedule ${config.spec.schedule.name} --now`,
+      advice: rich`make a window longer in ${getSharedSettingKey(config, 'windows')}; or ignore the windows once: ${cmd`proxroll run --schedule ${config.spec.schedule.name} --now`}`,
     },
   ];
 }

@@ -18,6 +18,7 @@ import { readTimeline } from '../journal/timeline.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Checks that there is enough time left to patch the machine.
@@ -40,8 +41,7 @@ export function assertEnoughTimeToPatchMachine(machine: string, parts: readonly 
     throw new PauseError('run.deadline', {
       headline: `${machine} was not started: the run would exceed its time limit`,
       evidence: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
-      advice:
-        'patch the remaining machines in a new run (proxroll cancel, then start again); or raise deadlines.run, then: proxroll resume',
+      advice: rich`patch the remaining machines in a new run (${cmd`proxroll cancel`}, then start again); or raise deadlines.run, then: ${cmd`proxroll resume`}`,
     });
 }
 
@@ -84,7 +84,7 @@ function adviseOnShortWindow(neededMs: number, config: Config, nowMs: number): W
   return neededMs <= longestMs
     ? adviseNextWindow({ isAfterShortWindow: true }, getFollowingWindowMs(config, nowMs))
     : {
-        advice: `waiting does not help, because the longest window has only ${formatDuration(longestMs)}; to continue outside the windows: proxroll resume --now; or make a window longer`,
+        advice: rich`waiting does not help, because the longest window has only ${formatDuration(longestMs)}; to continue outside the windows: ${cmd`proxroll resume --now`}; or make a window longer`,
       };
 }
 
@@ -119,7 +119,7 @@ function adviseNextWindow(nextWindow: NextWindow, resumesAtMs: number | undefine
   const alternative = nextWindow.isAfterShortWindow === true ? 'make the window longer, or wait: ' : '';
   const when = resumesAtMs === undefined ? ' in which it may start runs' : `, on ${formatWeekdayDateTime(resumesAtMs)}`;
   return {
-    advice: `${alternative}proxroll.timer will resume the run in the next window${when}; to continue outside the windows: proxroll resume --now`,
+    advice: rich`${alternative}proxroll.timer will resume the run in the next window${when}; to continue outside the windows: ${cmd`proxroll resume --now`}`,
     nextWindow,
   };
 }
@@ -158,7 +158,7 @@ export function listClosedWindowFindings(config: Config, nowMs: number): readonl
       subject: 'cluster',
       headline: 'no maintenance window is open',
       evidence: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-      advice: 'wait for the next window, or add --now to proxroll run or proxroll resume',
+      advice: rich`wait for the next window, or add --now to proxroll run or ${cmd`proxroll resume`}`,
     },
   ];
 }

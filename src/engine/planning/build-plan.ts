@@ -15,6 +15,7 @@ import { queryAllNonNodeStages } from './query-stages.ts';
 import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
 import { getPurpose } from '../../model/run/run-spec.ts';
 import { isIntervention } from '../../model/run/purpose.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 /**
  * Plans a run over all stages from the current state.
@@ -96,7 +97,7 @@ async function planStage(stage: MachinePatchStage, runtime: Runtime, cluster: Cl
   const planned = await stage.plan(runtime, cluster);
   const limit = runtime.config.nodeLimits?.find(({ skips }) => skips === 'all');
   if (limit === undefined || stage.affectsNodes !== true) return planned;
-  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: 'proxroll check' }));
+  const skipped = planned.machines.map(({ node }) => ({ subject: node, why: limit.headline, remedy: cmd`proxroll check` }));
   return { machines: [], skippedMachines: [...planned.skippedMachines, ...skipped] };
 }
 
@@ -109,7 +110,7 @@ function shortenSkipReason(skipped: SkippedMachine): SkippedMachine {
 function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): readonly SkippedMachine[] {
   return stages.later
     .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
-    .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
+    .map(({ name, configHintCommand: linesFrom = cmd`man proxroll-config` }) => {
       return { subject: name, why: `none are configured; to see an example configuration, run: ${linesFrom}`, remedy: linesFrom };
     });
 }

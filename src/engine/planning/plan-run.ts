@@ -32,6 +32,7 @@ import { formatRollbackCommand, toRollbackRequest } from '../../model/run/rollba
 import { listShortWindowFindings } from '../maintenance-windows/short-windows.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -127,7 +128,7 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
     evidence: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
     advice:
       rollback !== undefined
-        ? `review and confirm the new plan: ${formatRollbackCommand(toRollbackRequest(rollback))}`
-        : `proxroll cancel; ${manualNode === undefined ? restart : `then: proxroll drain ${manualNode}`}`,
+        ? rich`review and confirm the new plan: ${formatRollbackCommand(toRollbackRequest(rollback))}`
+        : rich`${cmd`proxroll cancel`}; ${manualNode === undefined ? restart : rich`then: ${cmd`proxroll drain ${manualNode}`}`}`,
   });
 }

@@ -2,7 +2,7 @@
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatRevertCommand, isReportedAsStopping, type TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { isRunOver, listMovesOfGuest, type RunState } from '../journal/run-state.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { adviseStayingOff } from '../../model/records/ignored-shutdown.ts';
 
 export function updateIgnoredShutdown(record: MachineRecord, state: RunState): MachineRecord {
@@ -13,7 +13,7 @@ export function updateIgnoredShutdown(record: MachineRecord, state: RunState): M
   // A failed turn already has its own problem, with better advice.
   if (stopped !== undefined && findDamagingTurn(record) === undefined) {
     const cause = 'it is stopped: a run shut it down, and ended without starting it again';
-    const advice = [...parseAdviceSteps(formatRevertCommand(stopped)), adviseStayingOff(vmid)];
+    const advice = [...toAdviceSteps(formatRevertCommand(stopped)), adviseStayingOff(vmid)];
     return { ...rest, ignoredShutdown: { atMs: state.lastAtMs, outage: { cause, advice, sinceMs: state.lastAtMs } } };
   }
   // A shutdown continues through a live migration.

@@ -21,6 +21,7 @@ import { addLateDamage, readLateDamage } from './late-damage.ts';
 import { oldRecordSchema } from '../../compat/migrate-record.ts';
 import { namedGuestSchema } from '../../model/records/named-guests.ts';
 import { distrustOldAdvice } from '../../compat/record-advice.ts';
+import { addCommandRanges } from '../../model/text/command-ranges.ts';
 
 /** The web UI may read this folder. */
 export const machineRecordsPath = 'inventory/machines.json';
@@ -87,9 +88,9 @@ export async function updateMachineRecords(
     const { lastRunCounter, machines } = await addEndedRuns(store, stored);
     const updated = update(cluster === undefined ? machines : matchRecordsToCluster(machines, cluster));
     const namedGuests = cluster?.guests.known === true ? (cluster.namedGuests ?? []) : stored?.namedGuests;
-    const text = JSON.stringify({ version: 2, lastRunCounter, namedGuests, machines: updated });
+    const text = JSON.stringify(addCommandRanges({ version: 2, lastRunCounter, namedGuests, machines: updated }));
     // Until a run has ended, the file holds nothing that the next process could not read again.
-    if (text !== JSON.stringify(stored))
+    if (text !== JSON.stringify(addCommandRanges(stored ?? {})))
       await store.write(machineRecordsPath, `${text}\n`, lastRunCounter === undefined ? 'passing' : undefined);
     isStored = true;
   };

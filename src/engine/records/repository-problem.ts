@@ -6,7 +6,8 @@ import type { Ports } from '../../ports/ports.ts';
 import { updateMachineRecords } from './record-store.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed' | 'areOthersRefreshed'> {
   readonly cause: string;
@@ -43,18 +44,18 @@ function describeFaults(
   nowMs: number,
 ): Pick<MachineRecord, 'outage' | 'repositoryFault'> {
   if (failure?.isOutage === true && !failure.areOthersRefreshed) {
-    const advice = parseAdviceSteps('check its internet connection, DNS and proxy');
+    const advice = toAdviceSteps('check its internet connection, DNS and proxy');
     return { outage: { cause: `it reaches no repository (${failure.cause})`, advice, sinceMs: known?.outage?.sinceMs ?? nowMs } };
   }
   const repositoryFault = failure && {
     cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    advice: parseAdviceSteps(describeRemedy(failure)),
+    advice: toAdviceSteps(describeRemedy(failure)),
     sinceMs: known?.repositoryFault?.sinceMs ?? nowMs,
   };
   return { outage: undefined, repositoryFault };
 }
 
-function describeRemedy({ renamed }: RepositoryFailure): string {
+function describeRemedy({ renamed }: RepositoryFailure): RichText {
   if (renamed === undefined) return withholdingTexts['broken-repository'].describeRemedy(undefined);
-  return `if you still trust ${renamed.repository}, accept its new ${renamed.field} on the machine: apt-get update --allow-releaseinfo-change`;
+  return rich`if you still trust ${renamed.repository}, accept its new ${renamed.field} on the machine: ${cmd`apt-get update --allow-releaseinfo-change`}`;
 }

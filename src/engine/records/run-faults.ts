@@ -23,6 +23,7 @@ import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/health/health.ts';
 import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {
   const result = record.lastTurn?.run === state.run ? record.lastTurn.result : undefined;
@@ -174,14 +175,14 @@ function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy
 /** In `advised`, the record's copies have the notes that are about them. */
 function describeTurn(
   notes: readonly Cause[],
-  remedy: string | undefined,
+  remedy: RichText | undefined,
   record: MachineRecord,
   state: RunState,
 ): { readonly fault: Omit<UnfinishedWork, 'work' | 'result'>; readonly advised: MachineRecord } {
-  const retry = `proxroll ${formatCommandWithScope('run', state)}`;
+  const retry = cmd`proxroll ${formatCommandWithScope('run', state)}`;
   const { copies, ...texts } = divideNotes(
     notes,
-    remedy ?? `fix that, then: ${retry}`,
+    remedy ?? rich`fix that, then: ${retry}`,
     record.copies,
     state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
   );

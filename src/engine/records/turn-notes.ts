@@ -1,8 +1,9 @@
 /** Turns the causes of a turn into the fault that its machine's record stores. */
 import type { CopyCheck, GuestCopy } from '../../model/records/guest-copy.ts';
 import type { Fault } from '../../model/records/turn-facts.ts';
-import { parseAdviceSteps, type AdviceStep } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps, type AdviceStep } from '../../model/text/advice-steps.ts';
 import { formatCauseWithoutAdvice, type Cause } from '../../model/run/cause.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /**
  * A note about a copy is stored with that copy, so that it ends with it. The first note is always the cause.
@@ -11,7 +12,7 @@ import { formatCauseWithoutAdvice, type Cause } from '../../model/run/cause.ts';
  */
 export function divideNotes(
   notes: readonly Cause[],
-  fallbackAdvice: string,
+  fallbackAdvice: RichText,
   copies: readonly GuestCopy[] = [],
   checked: readonly CopyCheck[] = [],
 ): Pick<Fault, 'code' | 'cause' | 'advice'> & { readonly copies: readonly GuestCopy[] } {
@@ -23,7 +24,7 @@ export function divideNotes(
   return {
     code: own[0]?.code,
     cause: joinClauses(own.slice(0, causeCount).map(formatCauseWithoutAdvice)),
-    advice: own.slice(causeCount).reduce(appendNote, parseAdviceSteps(advised?.advice ?? fallbackAdvice)),
+    advice: own.slice(causeCount).reduce(appendNote, toAdviceSteps(advised?.advice ?? fallbackAdvice)),
     copies: copies.map((copy) => {
       // The evidence is the age that a snapshot had when its guest failed, which a problem outlasts.
       const lasting = ofCopies.filter((note) => note.copy === copy.name).map(({ evidence: _age, ...note }) => note);
@@ -35,7 +36,7 @@ export function divideNotes(
 /** Only the note's advice can add a command. The rest of it continues the last step, unless that ends with a command. */
 function appendNote(steps: readonly AdviceStep[], note: Cause): readonly AdviceStep[] {
   const stated = continueSteps(steps, [{ text: formatCauseWithoutAdvice(note) }]);
-  const advice = parseAdviceSteps(note.advice ?? '');
+  const advice = toAdviceSteps(note.advice ?? '');
   return note.copy === undefined ? [...stated, ...advice] : continueSteps(stated, advice);
 }
 

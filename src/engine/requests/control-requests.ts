@@ -7,6 +7,7 @@ import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { Step } from '../../model/plan/step.ts';
 import type { StateStore } from '../../ports/store.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const controlRequests = ['pause', 'pause-between', 'stop', 'cancel'] as const;
 
@@ -203,5 +204,9 @@ export class CancelRequestedError extends Error {
  * @param evidence - Describes how far the run has got.
  */
 export function createUserRequestedPauseError(evidence: string): PauseError {
-  return new PauseError('asked', { headline: 'the run was asked to pause', evidence, advice: 'continue with: proxroll resume' });
+  return new PauseError('asked', {
+    headline: 'the run was asked to pause',
+    evidence,
+    advice: rich`continue with: ${cmd`proxroll resume`}`,
+  });
 }

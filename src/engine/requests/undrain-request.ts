@@ -7,6 +7,7 @@ import type { StateStore } from '../../ports/store.ts';
 import { findUnverifiedDrainedNode } from '../journal/drained-node.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { replaceRetryCommand } from '../../model/run/retry-advice.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 const path = 'undrain';
 
@@ -26,5 +27,5 @@ export async function readAndClearUndrainRequest(store: StateStore): Promise<str
 /** Adapts the advice of a pause while a node is drained, because `proxroll resume` is refused until the node has been verified. */
 export function withUndrainAdvice(reason: PauseReason, state: RunState): PauseReason {
   const drained = findUnverifiedDrainedNode(state);
-  return drained === undefined ? reason : { ...reason, advice: replaceRetryCommand(reason.advice, `proxroll undrain ${drained.node}`) };
+  return drained === undefined ? reason : { ...reason, advice: replaceRetryCommand(reason.advice, cmd`proxroll undrain ${drained.node}`) };
 }

@@ -40,6 +40,7 @@ import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import type { MissedStart } from '../../model/schedules/schedule-status.ts';
 import { postponeIfHarmless } from '../cancel-and-postpone/postpone-run.ts';
 import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Describes how a run ended from the point of view of the process that executed it. */
 export type RunExecutionResult = RunEnding & {
@@ -193,18 +194,18 @@ function createLockLostPause(holder: string): PauseError {
   return new PauseError('lock.lost', {
     headline: 'this run lost the cluster lock to another run',
     evidence: `the lock is held by ${holder}`,
-    advice: 'wait until the other run has finished, then: proxroll resume',
+    advice: rich`wait until the other run has finished, then: ${cmd`proxroll resume`}`,
   });
 }
 
-export const completeCancellationAdvice = 'to complete the cancellation, run: proxroll cancel';
+export const completeCancellationAdvice = rich`to complete the cancellation, run: ${cmd`proxroll cancel`}`;
 
 /** A run that is being cancelled cannot be resumed, but the problem that interrupted it may still need the repair that its pause advises. */
-function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): string {
+function getAdviceDuringCancellation({ code, reason }: PauseError, context: RunContext): RichText {
   if (context.stop.aborted) return completeCancellationAdvice;
   const needsRepair = code !== 'asked' && code !== 'window.closed';
-  const advice = needsRepair ? endAtRetryCommand(reason.advice, 'proxroll status') : 'proxroll status';
-  return `the run is being cancelled; afterwards: ${advice}`;
+  const advice = needsRepair ? endAtRetryCommand(reason.advice, cmd`proxroll status`) : cmd`proxroll status`;
+  return rich`the run is being cancelled; afterwards: ${advice}`;
 }
 
 /** Records in the journal why the run stopped, and reverts the temporary changes that must not stay in place during a pause. */

@@ -43,6 +43,7 @@ import { endRejectionsOfGoneGuests } from '../machines/end-rejections.ts';
 import { deleteDownloads } from './delete-downloads.ts';
 import { queryAllNonNodeStages, getStageResultsOrEmpty } from '../planning/query-stages.ts';
 import { planMachines } from '../planning/build-plan.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -177,7 +178,7 @@ async function replanOutdatedMachines(context: RunContext): Promise<void> {
     .map(({ node }) => ({
       subject: node,
       why: 'it is gone, or no longer selected for patching',
-      remedy: `proxroll plan${formatScheduleOption(state.schedule?.name)}`,
+      remedy: cmd`proxroll plan${formatScheduleOption(state.schedule?.name)}`,
     }));
   const revised = replaceMachinePlans(
     plan,
@@ -233,7 +234,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
         .filter((entry) => !isSkippedAsUpToDate(entry) && entry.awaitsNextRestart !== true)
         .map((entry) => `${entry.subject}: ${entry.why}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
-      ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
+      ...nodesDone.flatMap((done) => done.left.map((why) => rich`${done.node}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
     ],
     ...omitUndefined({ after }),

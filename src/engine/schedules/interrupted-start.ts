@@ -2,9 +2,10 @@
 import type { Finding } from '../../model/run/finding.ts';
 import type { FailedScheduleStart } from '../../model/schedules/schedule-status.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const maxInterruptions = 3;
-const findCauseAdvice = 'find the cause, such as a lack of memory: journalctl -u proxroll';
+const findCauseAdvice = rich`find the cause, such as a lack of memory: ${cmd`journalctl -u proxroll`}`;
 
 /** Puts the start at the end of the queue, so that it cannot starve the others. A newer start of its schedule takes its place. */
 export function requeueInterruptedStart(queue: ScheduleQueue, { name, dueAtMs, isRetry, interruptions = 0 }: QueuedStart): ScheduleQueue {

@@ -7,6 +7,7 @@ import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../mod
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 const maxWaitHours = 4;
 /** A reboot of this node takes less time than this. After a longer silence, the node or the service has been off. */
@@ -45,15 +46,15 @@ export function findExpiryCause(
 }
 
 export function describeMissedStart(start: QueuedStart, cause: string, config: Config, holdingRun?: HoldingRun): MissedStart {
-  const command = `proxroll run${formatScheduleOption(start.name)}${findWindowEndMs(start, config) === undefined ? '' : ' --now'}`;
-  const advice = `wait for its next start, or run it ${holdingRun === undefined ? 'now' : 'once that run has ended'}: ${command}`;
+  const command = cmd`proxroll run${formatScheduleOption(start.name)}${findWindowEndMs(start, config) === undefined ? '' : ' --now'}`;
+  const advice = rich`wait for its next start, or run it ${holdingRun === undefined ? 'now' : 'once that run has ended'}: ${command}`;
   return { schedule: start.name, dueAtMs: start.dueAtMs, finding: createFinding(`the start was missed, because ${cause}`, advice) };
 }
 
 export function describeUnmatchedStart(atMs: number): Finding {
   return createFinding(
     `the timer fired on ${formatWeekdayDateTime(atMs)}, when no schedule was due`,
-    'compare the timer with the schedules: proxroll config check',
+    rich`compare the timer with the schedules: ${cmd`proxroll config check`}`,
   );
 }
 
@@ -64,9 +65,9 @@ export function isLastScheduleRemoved({ hadNamedSchedules }: ScheduleQueue, conf
 
 export const noScheduleFinding: Finding = createFinding(
   'the last schedule has been removed, so the timer patches nothing',
-  `to patch everything weekly, set schedule to "${packagedTime}"; or turn the timer off: systemctl disable --now proxroll.timer`,
+  rich`to patch everything weekly, set schedule to "${packagedTime}"; or turn the timer off: ${cmd`systemctl disable --now proxroll.timer`}`,
 );
 
-function createFinding(headline: string, advice: string): Finding {
+function createFinding(headline: string, advice: RichText): Finding {
   return { check: 'schedule', severity: 'blocker', subject: 'cluster', headline, evidence: '', advice };
 }

@@ -24,6 +24,7 @@ import { toNodeLimitEvent } from '../context/node-limits.ts';
 import { redactRunEvent } from '../../model/run/redact-event.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
 import { toStoredPurpose } from '../../model/run/purpose.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const briefLockWait = { timeoutMs: 60_000, onLongWait: () => Promise.resolve() };
 
@@ -90,7 +91,7 @@ async function markLockAsDrain(
 ): Promise<RunExecutionResult | undefined> {
   if (journal.state.manualNode === undefined) return undefined;
   try {
-    const advice = 'check the quorum with pvecm status, then: proxroll resume';
+    const advice = rich`check the quorum with ${cmd`pvecm status`}, then: ${cmd`proxroll resume`}`;
     const result = await acquireClusterLock(runtime, cluster, journal.state, { ...briefLockWait, stop, advice });
     return result.kind === 'busy' ? result : undefined;
   } catch (error) {
@@ -107,7 +108,7 @@ async function acquireLockForNewRun(
   run: string,
 ): Promise<ClusterLockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
-    const advice = 'check the quorum with pvecm status; once the cluster has quorum, start the run again';
+    const advice = rich`check the quorum with ${cmd`pvecm status`}; once the cluster has quorum, start the run again`;
     return await acquireClusterLock(runtime, initialState, { run }, { ...briefLockWait, stop, advice });
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;

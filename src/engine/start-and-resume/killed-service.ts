@@ -11,6 +11,7 @@ import { readJsonFile } from '../state-files/json-file.ts';
 import type { RunEventListener } from '../context/run-context.ts';
 import { createUserRequestedPauseError } from '../requests/control-requests.ts';
 import { pauseWithoutClusterLock } from './pause-without-lock.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 const maxAutomaticResumes = 3;
 
@@ -85,14 +86,14 @@ export function describeServiceKill(signal: string): string {
   return `proxroll.service was killed by SIG${signal}`;
 }
 
-function findCauseAdvice(node: string): string {
-  return `find the cause on ${node}, such as a lack of memory: journalctl -u proxroll, and journalctl -k -g oom`;
+function findCauseAdvice(node: string): RichText {
+  return rich`find the cause on ${node}, such as a lack of memory: ${cmd`journalctl -u proxroll`}, and ${cmd`journalctl -k -g oom`}`;
 }
 
 function createKilledTooOftenPause(node: string, signal: string, count: number): PauseError {
   return new PauseError('service.killed', {
     headline: `proxroll was killed ${count} times on ${node}, and is not restarted again`,
     evidence: `${describeServiceKill(signal)}; operations that had begun went on, and nothing was undone`,
-    advice: `${findCauseAdvice(node)}; then: proxroll resume`,
+    advice: rich`${findCauseAdvice(node)}; then: ${cmd`proxroll resume`}`,
   });
 }

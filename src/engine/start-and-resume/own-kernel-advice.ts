@@ -5,6 +5,7 @@ import { buildNodeStepId } from '../../model/plan/step.ts';
 import type { PauseReason } from '../../model/run/pause.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findWave } from '../journal/turn-waves.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 export function withOwnKernelAdvice(reason: PauseReason, { node, steps, waves, rollback }: RunState): PauseReason {
   const reboot = steps.get(buildNodeStepId(node, 'reboot'));
@@ -14,6 +15,6 @@ export function withOwnKernelAdvice(reason: PauseReason, { node, steps, waves, r
   return {
     ...reason,
     evidence: `${reason.evidence}; suspect: kernel ${kernel}`,
-    advice: `${reason.advice}; ${formatKernelRollbackAdvice({ node })}`,
+    advice: rich`${reason.advice}; ${formatKernelRollbackAdvice({ node })}`,
   };
 }

@@ -8,6 +8,7 @@ import { completeCancellationAdvice, type RunExecutionResult } from '../run-exec
 import { withOwnKernelAdvice } from './own-kernel-advice.ts';
 import { withUndrainAdvice } from '../requests/undrain-request.ts';
 import { endAtRetryCommand, withAdvice } from '../../model/run/retry-advice.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 /** A pending cancellation stays in force, together with the resume marker, so that the next process completes it. */
 export async function pauseWithoutClusterLock(
@@ -17,7 +18,7 @@ export async function pauseWithoutClusterLock(
 ): Promise<RunExecutionResult> {
   const isCancelling = (await readCancelRequest(store)) !== undefined;
   const cancelAdvice =
-    code === 'asked' || code === 'window.closed' ? completeCancellationAdvice : endAtRetryCommand(reason.advice, 'proxroll cancel');
+    code === 'asked' || code === 'window.closed' ? completeCancellationAdvice : endAtRetryCommand(reason.advice, cmd`proxroll cancel`);
   await journal.record({
     type: 'run.paused',
     code,

@@ -28,6 +28,7 @@ import { runThenReleaseLock } from './release-run.ts';
 import { moveRunToEnd } from '../stored-runs/run-order.ts';
 import { findOfflineNodePause } from '../paused-runs/waiting-runs.ts';
 import { hasMissedStartDuringPause, readChangesDuringPause } from './other-runs.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. This is safe, because the lock on the
@@ -95,9 +96,9 @@ export async function resumeRun(
   });
 }
 
-function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandover): string {
+function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandover): RichText {
   if (typeof mode === 'object') return formatRollbackCommand(mode.request);
-  return mode === 'cancel' ? 'proxroll cancel' : 'proxroll resume';
+  return mode === 'cancel' ? cmd`proxroll cancel` : cmd`proxroll resume`;
 }
 
 const preparationSteps = new Set<StepName>(['refresh', 'fetch', 'balancer-off']);
@@ -155,12 +156,12 @@ async function waitForClusterAndLock(
   };
   const headline = `${node} cannot read the state of the cluster`;
   const initialState = await retryTransientErrors(
-    { ...wait, headline, advice: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
+    { ...wait, headline, advice: rich`on ${node}: ${cmd`systemctl status pve-cluster`}; then: ${retryCommand}` },
     () => journal.timekeeper.observeCluster(() => runtime.stages.nodes.discover(runtime)),
     createWaitContext(runtime.ports.clock, { stop }),
   );
   const pause = trigger.kind === 'timer' && mode === 'resume' ? findOfflineNodePause(runtime, journal.state, initialState) : undefined;
   if (pause !== undefined) throw pause;
-  const advice = `check pvecm status and bring the missing nodes back online, then: ${retryCommand}`;
+  const advice = rich`check ${cmd`pvecm status`} and bring the missing nodes back online, then: ${retryCommand}`;
   return { first: initialState, taken: await acquireClusterLock(runtime, initialState, journal.state, { ...wait, advice }) };
 }

@@ -16,6 +16,7 @@ import type { ScheduleTurn } from '../schedules/take-turns.ts';
 import { explainUnknownSchedule } from '../schedules/unknown-schedule.ts';
 import type { ControlRequest } from '../requests/control-requests.ts';
 import type { RunOptions } from '../run-execution/execute-run.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface StartRequest extends Pick<RunOptions, 'trigger' | 'run' | 'schedule' | 'only' | 'stages' | 'rebootOnly'> {
   readonly turn: ScheduleTurn;
@@ -107,10 +108,10 @@ function decideWithoutRun(request: StartRequest, { isHandoverInterrupted, staleR
   const { undrain, rollback, drain } = trigger;
   // The drain run may have ended since `proxroll undrain` saw it, and that command must never start a run that patches the cluster.
   if (undrain !== undefined) {
-    const finding = createLockFinding(`${undrain} is not drained`, 'to see how the last run ended: proxroll status');
+    const finding = createLockFinding(`${undrain} is not drained`, rich`to see how the last run ended: ${cmd`proxroll status`}`);
     return { kind: 'not-drained', finding: { ...finding, subject: undrain } };
   }
-  if (run !== undefined) return { kind: 'refuse', finding: createLockFinding(`run ${run} has already ended`, 'proxroll status') };
+  if (run !== undefined) return { kind: 'refuse', finding: createLockFinding(`run ${run} has already ended`, cmd`proxroll status`) };
   // A schedule that has been removed since the command was typed must not turn into a run for everything.
   if (schedule !== undefined && findSchedule(config, schedule) === undefined) {
     const problem = explainUnknownSchedule(schedule, config);

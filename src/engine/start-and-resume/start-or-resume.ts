@@ -36,6 +36,7 @@ import {
 } from './start-decision.ts';
 import { getRunSpec, specifyIntervention, specifyStoredRun, type RunSpec } from '../../model/run/run-spec.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Names the lock holder in a `busy` outcome when another process on this node has locked the state directory. */
 export const localLockHolderDescription = 'another proxroll process on this node';
@@ -147,7 +148,8 @@ async function limitToRequestedTargets(runtime: Runtime, options: RunOptions): P
   const cluster = await runtime.stages.nodes.discover(runtime);
   const limited = applyTargets(runtime, targets, options.only, cluster, await readUsedTargets(runtime));
   if (!('headline' in limited)) return limited;
-  const advice = targets === approved ? 'this target is part of the approved plan; approve a new plan: proxroll approve' : limited.advice;
+  const advice =
+    targets === approved ? rich`this target is part of the approved plan; approve a new plan: ${cmd`proxroll approve`}` : limited.advice;
   return { check: 'config-names', severity: 'blocker', subject: 'cluster', ...limited, advice };
 }
 
@@ -200,7 +202,7 @@ function refuseStart(finding: Finding, options: RunOptions): RunExecutionResult 
 function describeEndedRun(state: RunState): RunExecutionResult {
   const { phase, refused, run } = state;
   if (refused === undefined) return { kind: phase === 'paused' || phase === 'abandoned' ? phase : 'finished', state };
-  const advice = 'for the next steps, run: proxroll status';
+  const advice = rich`for the next steps, run: ${cmd`proxroll status`}`;
   return {
     kind: 'blocked',
     findings: [{ check: 'lock', severity: 'blocker', subject: 'cluster', headline: `run ${run} was refused`, evidence: refused, advice }],

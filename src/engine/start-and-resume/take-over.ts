@@ -30,6 +30,7 @@ import { listChangesToHandOver } from '../cancel-and-postpone/rollback-handover.
 import { listRunSettings } from '../run-spec/run-settings.ts';
 import { applyRunSpec } from '../run-spec/set-up-run.ts';
 import { specifyIntervention } from '../../model/run/run-spec.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 type Refusal = Extract<RunExecutionResult, { kind: 'blocked' }>;
 
@@ -61,7 +62,7 @@ export async function admitHandover(
       subject: rollback.node,
       headline: `the cluster has changed since plan ${verdict.requested} was confirmed`,
       evidence: describePlanDifferences(verdict.requested, requestedPlan, plan),
-      advice: `review and confirm the new plan: ${formatRollbackCommand(request)}`,
+      advice: rich`review and confirm the new plan: ${formatRollbackCommand(request)}`,
     });
   if (verdict.kind !== 'admit') return { kind: 'blocked', findings };
   const accepted = collectAcceptancesAtStart(runtime, options, findings);

@@ -8,6 +8,7 @@ import { ProcessStoppedError, ignoringCancellation, ignoringControlRequests } fr
 import { executeStep } from './execute-step.ts';
 import { toMachineFailure } from '../errors/failures.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { joinText, rich } from '../../model/text/rich-text.ts';
 
 /** Reverts only the given temporary changes. Guests that are not named in these changes are not moved back. */
 export async function revertTemporaryChanges(changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
@@ -53,7 +54,7 @@ export async function executeRevertSteps(
         advice:
           remaining.length === 0
             ? 'its temporary changes are undone'
-            : `still in place: ${formatUnrevertedChanges(remaining, context.state()).join('; ')}`,
+            : rich`still in place: ${joinText(formatUnrevertedChanges(remaining, context.state()), '; ')}`,
       });
     }
   }

@@ -11,6 +11,7 @@ import type { PendingStepStatus, StepHandler, StepLimit } from '../context/step-
 import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from '../waiting/step-limits.ts';
 import { createUnresponsiveHostPause, getUnresponsiveHostName } from '../waiting/unresponsive-hosts.ts';
 import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from '../waiting/wait.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface StepExecution {
   readonly step: Step;
@@ -120,10 +121,10 @@ export function isStepPreparing(id: StepId, context: RunContext): boolean {
 export function describeStepFailure(
   { step, handler, context }: StepExecution,
   evidence: string,
-  advice?: string,
+  advice?: RichText,
   limit?: StepLimit,
 ): ReturnType<StepHandler<Step>['onTimeout']> {
   if (!isStepPreparing(step.id, context)) return handler.onTimeout(step, evidence, advice, limit);
   const headline = `the step "${formatStepTitle(step.id)}" did not begin, because its last checks could not be completed`;
-  return { code: 'check.blocked', reason: { headline, evidence, advice: 'find and fix the cause, then: proxroll resume' } };
+  return { code: 'check.blocked', reason: { headline, evidence, advice: rich`find and fix the cause, then: ${cmd`proxroll resume`}` } };
 }

@@ -11,6 +11,7 @@ import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { defaultScheduleName, getScheduleFilePath, listStoredScheduleNames } from '../../model/schedules/run-schedule.ts';
 import type { MissedStart } from '../../model/schedules/schedule-status.ts';
+import { addCommandRanges, restoreCommands, richTextSchema } from '../../model/text/command-ranges.ts';
 
 const getPath = (schedule: string): string => getScheduleFilePath(schedule, 'last-start.json');
 
@@ -26,7 +27,7 @@ export const lastStartSchema = z.object({
       subject: z.string(),
       headline: z.string(),
       evidence: z.string(),
-      advice: z.string(),
+      advice: richTextSchema,
     }),
   ),
 });
@@ -48,7 +49,7 @@ export async function saveLastStartAttempt(
   await ignoreDiskFullError(
     store.write(
       getPath(schedule),
-      `${JSON.stringify(toStored({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }, lastStartLayout))}\n`,
+      `${JSON.stringify(addCommandRanges(toStored({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) }, lastStartLayout)))}\n`,
     ),
   );
 }
@@ -61,7 +62,7 @@ export async function readLastStartAttempt(store: StateStore, schedule = default
   const text = await store.read(getPath(schedule));
   if (text === undefined) return undefined;
   try {
-    return maskOldDocument(lastStartSchema.safeParse(fromStored(JSON.parse(text), lastStartLayout)).data, text);
+    return maskOldDocument(lastStartSchema.safeParse(fromStored(restoreCommands(JSON.parse(text)), lastStartLayout)).data, text);
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;

@@ -11,6 +11,7 @@ import { formatConfigKeyWithLocation } from '../../config/source.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { amendRunSpec, type RunConfig } from '../../config/run-config.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Resolves the targets of a new plan or run, and returns a runtime that is limited to them.
@@ -38,7 +39,7 @@ export function applyTargets(
   if ('headline' in targets)
     return schedule === undefined
       ? targets
-      : { ...targets, advice: `${targets.advice}; otherwise ${formatScheduleTargetsAdvice(config, schedule.name)}` };
+      : { ...targets, advice: rich`${targets.advice}; otherwise ${formatScheduleTargetsAdvice(config, schedule.name)}` };
   if (renew === true)
     return { headline: 'a run with targets renews no certificates', evidence: '', advice: 'use either targets or --renew, but not both' };
   const all = [...targets.nodes.map((name) => ({ stage: stages.nodes.name, name })), ...targets.machines];
@@ -81,8 +82,8 @@ function limitNodeStage(stage: NodePatchStage, targets: RunTargets): NodePatchSt
   };
 }
 
-function formatScheduleTargetsAdvice(config: RunConfig, schedule: string): string {
-  return `correct ${formatConfigKeyWithLocation(config, ['schedules', schedule, 'targets'])}; for details: proxroll config check`;
+function formatScheduleTargetsAdvice(config: RunConfig, schedule: string): RichText {
+  return rich`correct ${formatConfigKeyWithLocation(config, ['schedules', schedule, 'targets'])}; for details: ${cmd`proxroll config check`}`;
 }
 
 function describeUnpatchedGuest(subject: string): SkippedMachine {

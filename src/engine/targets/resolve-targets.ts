@@ -18,6 +18,7 @@ import { formatList } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { namesDeletedGuest, type NamedGuest } from '../../model/records/named-guests.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 type TargetGuest = PatchCandidate & { readonly node?: string };
 
@@ -154,7 +155,7 @@ function resolveGroup(selector: GuestSelector, candidates: TargetCandidates): Ru
     evidence: `${word} matches ${formatTruncatedList(unpatchedGuests)}`,
     advice: wouldHelp
       ? `to patch them in every run, add this to the configuration: guests: { patch: { ${word}: true } }`
-      : `guests.patch excludes them; for one guest's reason: proxroll plan ${guests[0]?.vmid ?? ''}`,
+      : rich`guests.patch excludes them; for one guest's reason: ${cmd`proxroll plan ${guests[0]?.vmid ?? ''}`}`,
   };
 }
 
@@ -211,13 +212,13 @@ function withEntry({ guests }: Pick<Config, 'guests'>, key: string, entry: strin
   return { guests: { ...guests, patch: { ...guests.patch, [key]: entry } } };
 }
 
-const seeGuests = 'to list the guests: proxroll guests';
+const seeGuests = rich`to list the guests: ${cmd`proxroll guests`}`;
 
 function explainUnlistedGuests(word: string, why: string): TargetProblem {
   return {
     headline: `cannot tell what the target ${word} means, because the guests cannot be listed`,
     evidence: why,
-    advice: 'fix that, then: proxroll check',
+    advice: rich`fix that, then: ${cmd`proxroll check`}`,
   };
 }
 

@@ -10,6 +10,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type Argv, type Host, type Shell } from '../../ports/shell.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { startTimer } from './background.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
 
@@ -25,7 +26,7 @@ export function createUnresponsiveHostPause(host: string, error: Error, suffix: 
     {
       headline: `${headline}${suffix}`,
       evidence: error.message,
-      advice: (retry) => `${advice}, then: ${retry}`,
+      advice: (retry) => rich`${advice}, then: ${retry}`,
       suspects: [host],
     },
     { cause: error },

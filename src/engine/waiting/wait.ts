@@ -9,6 +9,7 @@ import { throwIfPauseOrCancelRequested, isPauseOrCancelRequested } from '../requ
 import type { RunContext } from '../context/run-context.ts';
 import { onRemoteJobEnd } from '../context/remote-jobs.ts';
 import { retractRunWarning, type WarningEvent } from './unresponsive-hosts.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface WaitContext extends Pick<RunContext, 'stop' | 'readControlRequest' | 'record' | 'watches'> {
   readonly runtime: { readonly ports: { readonly clock: Clock } };
@@ -56,7 +57,7 @@ export interface PendingPoll<T> {
   /** Completes the phrase "waiting for". */
   readonly waitingFor: string;
   /** What the user can do about it. */
-  readonly advice?: string;
+  readonly advice?: RichText;
   /** The user is told again when this changes. */
   readonly noticeKey?: string;
   /** Replaces the wait's timeout. It also counts from the beginning of the wait. */
@@ -140,7 +141,7 @@ async function endsEarly<T>(wait: Wait<T>, { waitingFor }: PendingPoll<T>, conte
   const reason = {
     headline: 'the run was asked to stop',
     evidence: `the run was waiting for ${waitingFor}`,
-    advice: 'continue with: proxroll resume',
+    advice: rich`continue with: ${cmd`proxroll resume`}`,
   };
   throw wait.createStopError?.() ?? new PauseError('asked', reason);
 }

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { AcceptableFinding, AcceptedFinding, FindingKey } from '../../model/run/acceptance.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { RunTrigger } from './admission.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /** A subcommand that takes `--accept`. */
 export type AcceptingCommand = 'run' | `run ${string}` | 'resume' | `drain ${string}` | `rollback ${string}`;
@@ -58,7 +59,7 @@ export function applyAcceptances(
     const { fixes, ...withoutFixes } = finding;
     if (acceptedIds.includes(id)) return { ...withoutFixes, id, severity: 'warning', advice: 'no action needed; accepted for this run' };
     const how = `accept this finding for one run: add --accept ${id} to proxroll ${command}`;
-    return { ...finding, id, advice: `${finding.advice}; or ${how}`, ...omitUndefined({ fixes: fixes?.concat({ how }) }) };
+    return { ...finding, id, advice: rich`${finding.advice}; or ${how}`, ...omitUndefined({ fixes: fixes?.concat({ how }) }) };
   });
 }
 

@@ -23,6 +23,7 @@ import type { RollbackRequest } from '../../model/run/rollback.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
 import { listUnapprovedWork, type ApprovalSettings } from './approval-coverage.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * Says who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and
@@ -259,6 +260,6 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
           headline: `the cluster has changed since plan ${approval.digest} was approved`,
           evidence: describeUnapprovedWork(plan, approval, config),
         }),
-    advice: `review the plan: proxroll ${formatCommandWithScope('plan', plan)}; then: proxroll approve ${isPartialPlan(plan) ? 'DIGEST' : computePlanDigest(plan)}`,
+    advice: rich`review the plan: ${cmd`proxroll ${formatCommandWithScope('plan', plan)}`}; then: ${cmd`proxroll approve ${isPartialPlan(plan) ? 'DIGEST' : computePlanDigest(plan)}`}`,
   };
 }

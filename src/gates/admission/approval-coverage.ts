@@ -13,6 +13,7 @@ import { isDisruptionCovered, listDisruptedGuests } from '../../model/plan/disru
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../model/run/node-limit.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import type { RunConfig } from '../../config/run-config.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export type ApprovalSettings = PlanComparison['config'];
 
@@ -33,7 +34,7 @@ export function isRestartApproved(machine: string, approved: Plan | undefined): 
 export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: ApprovalSettings): Plan {
   const widenings = listUnapprovedWidenings(approved, plan, config);
   const { machines = [], skippedMachines } = plan;
-  const remedy = `review and approve a new plan: proxroll ${formatCommandWithScope('plan', approved)}`;
+  const remedy = rich`review and approve a new plan: ${cmd`proxroll ${formatCommandWithScope('plan', approved)}`}`;
   const skipped = machines.flatMap(({ node }): readonly SkippedMachine[] => {
     const changes = widenings.filter(({ subject }) => subject === node).map(({ what }) => what);
     if (changes.length === 0) return [];
@@ -73,7 +74,7 @@ export function findUnapprovedNodeLimit(plan: Plan, config: Pick<RunConfig, 'spe
       skips: findNodeLimit(config, turn.node) === undefined ? 'reboot' : 'node',
       headline: `the approved plan does not cover this interruption of ${formatShortList(titles)}`,
       evidence: '',
-      advice: `review and approve a new plan: proxroll ${formatCommandWithScope('plan', approvedPlan)}`,
+      advice: rich`review and approve a new plan: ${cmd`proxroll ${formatCommandWithScope('plan', approvedPlan)}`}`,
     };
   }
   return undefined;

@@ -1,18 +1,18 @@
 /** Decides whether systemd may be set up to execute this copy of proxroll, and the Node.js that runs it, as root. */
 import type { ExecutableLocation, InstallationFacts, PathPermissions } from '../../model/installation/installation-facts.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface InstallationRefusal {
   readonly headline: string;
   readonly evidence: string;
-  readonly advice: string;
+  readonly advice: RichText;
 }
 
 /** The sandbox of at least one unit hides these folders, or they are emptied at boot. */
 const hiddenFolders = ['/home', '/root', '/run', '/tmp', '/var/tmp', '/dev', '/var/lib/proxroll', '/etc/proxroll'];
 
-const reinstallProgram =
-  'as root, install proxroll with: npm install -g --prefix /usr/local SOURCE (its git URL or tarball), then run: /usr/local/bin/proxroll service install';
+const reinstallProgram = rich`as root, install proxroll with: ${cmd`npm install -g --prefix /usr/local SOURCE`} (its git URL or tarball), then run: /usr/local/bin/proxroll service install`;
 
 /** Returns why the service must not be installed, or `undefined` if it may be. */
 export function findServiceInstallRefusal(facts: InstallationFacts): InstallationRefusal | undefined {
@@ -20,19 +20,19 @@ export function findServiceInstallRefusal(facts: InstallationFacts): Installatio
     return {
       headline: 'the Debian package of proxroll is installed, and it already provides the service',
       evidence: '',
-      advice: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
+      advice: rich`keep using the package; to switch to an npm installation, first run: ${cmd`apt remove proxroll`}`,
     };
   if (!facts.isSystemdRunning)
     return {
       headline: 'systemd is not running on this machine',
       evidence: '',
-      advice: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
+      advice: rich`run this command on a Proxmox VE node; to try proxroll on this machine: ${cmd`proxroll demo`}`,
     };
-  const useSystemNodeJs = `install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node ${posixQuote(facts.program.path)} service install`;
+  const useSystemNodeJs = rich`install Debian's Node.js with: ${cmd`apt install nodejs`}, then run: /usr/bin/node ${posixQuote(facts.program.path)} service install`;
   return findLocationRefusal('proxroll', facts.program, reinstallProgram) ?? findLocationRefusal('Node.js', facts.nodeJs, useSystemNodeJs);
 }
 
-function findLocationRefusal(name: string, location: ExecutableLocation, reinstall: string): InstallationRefusal | undefined {
+function findLocationRefusal(name: string, location: ExecutableLocation, reinstall: RichText): InstallationRefusal | undefined {
   const { path, permissions, missingFiles } = location;
   if (path.includes('/_npx/'))
     return { headline: `${name} is in the cache of npx, which npm may delete`, evidence: path, advice: reinstall };
@@ -49,14 +49,14 @@ function findLocationRefusal(name: string, location: ExecutableLocation, reinsta
     return {
       headline: `a user other than root could modify ${name}, which the service executes as root`,
       evidence: formatPermissions(writable),
-      advice: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
+      advice: rich`make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
     };
   const unreadable = permissions.find((entry) => !isUsableByEveryone(entry, path));
   if (unreadable === undefined) return undefined;
   return {
     headline: `the unprivileged user of the web UI could not read ${name}`,
     evidence: formatPermissions(unreadable),
-    advice: `run: chmod -R o+rX ${posixQuote(unreadable.path)} if that path holds nothing private, and repeat the command`,
+    advice: rich`run: ${cmd`chmod -R o+rX ${posixQuote(unreadable.path)}`} if that path holds nothing private, and repeat the command`,
   };
 }
 

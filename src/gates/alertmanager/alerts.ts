@@ -11,6 +11,7 @@ import {
 } from '../../model/run/silence.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Alertmanager forgets all alerts when it restarts. With its default intervals, Prometheus sends them again within two minutes. */
 const alertResendMs = 180_000;
@@ -47,7 +48,7 @@ export function judgeAlertmanager(
 ): Omit<Finding, 'check'> | undefined {
   const subject = 'cluster';
   if (!facts.known) {
-    const fix = 'check that Alertmanager is running, and check the alertmanager setting with proxroll config check';
+    const fix = rich`check that Alertmanager is running, and check the alertmanager setting with ${cmd`proxroll config check`}`;
     const evidence = facts.why;
     return names.length === 0
       ? { severity: 'warning', subject, headline: 'Alertmanager cannot be queried, so alerts may not be silenced', evidence, advice: fix }
@@ -56,7 +57,7 @@ export function judgeAlertmanager(
           subject,
           headline: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',
           evidence,
-          advice: `${fix}; or remove alertmanager.wait_for`,
+          advice: rich`${fix}; or remove alertmanager.wait_for`,
         };
   }
   const { blockingAlerts } = facts.value;

@@ -7,6 +7,7 @@ import { formatUnlockCommand, mayGuestBeRunning, type GuestFacts } from '../../m
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export type BackupVerdict =
   /** The guest has a recent backup, or needs none because it does not run. */
@@ -83,20 +84,21 @@ export function formatBackupAdvice(
   verdict: Exclude<BackupVerdict['kind'], 'ok'>,
   guests: readonly GuestFacts[],
   { storages, tasks, backupListings = [] }: Pick<ClusterState, 'storages' | 'tasks' | 'backupListings'>,
-): string {
+): RichText {
   if (verdict === 'running' && guests.some((guest) => mayBeBackingUp(guest, tasks))) return 'wait until the backup has finished';
   const repaired = verdict === 'unknown' ? backupListings.find(({ backups }) => !backups.known) : undefined;
   const commands = [...new Set(guests.map(({ node }) => node))].map((node) => {
     const storage = chooseBackupStorage(node, valueOrDefault(storages, []), repaired);
     const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
-    const command = `on ${node}: vzdump ${vmids.join(' ')} --storage ${posixQuote(storage ?? 'STORAGE')}`;
-    return storage === undefined ? `${command}, after giving ${node} a storage for backups` : command;
+    const command = rich`on ${node}: ${cmd`vzdump ${vmids.join(' ')} --storage ${posixQuote(storage ?? 'STORAGE')}`}`;
+    return storage === undefined ? rich`${command}, after giving ${node} a storage for backups` : command;
   });
-  if (verdict === 'missing') return commands.join('; ');
-  if (verdict === 'unknown') return `make that storage available; if there is still no recent backup, make one ${commands.join('; ')}`;
+  if (verdict === 'missing') return joinText(commands, '; ');
+  if (verdict === 'unknown')
+    return rich`make that storage available; if there is still no recent backup, make one ${joinText(commands, '; ')}`;
   // An interrupted backup has left its lock, so waiting would never end.
-  const unlock = guests.map((guest) => `on ${guest.node}: ${formatUnlockCommand(guest)}`);
-  return `make sure that no backup is running, then ${[...unlock, ...commands].join('; ')}`;
+  const unlock = guests.map((guest) => rich`on ${guest.node}: ${formatUnlockCommand(guest)}`);
+  return rich`make sure that no backup is running, then ${joinText([...unlock, ...commands], '; ')}`;
 }
 
 /** This is the default size of a container's root disk. A storage with less room is advised only if there is no other. */

@@ -10,6 +10,7 @@ import { knownValue } from '../../model/query-result.ts';
 import { formatBytes } from '../../model/text/format.ts';
 import { createBackupChecker } from './backups.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** These storages can snapshot every volume. */
 export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
@@ -123,7 +124,7 @@ export function findProtectionShortage(
   if (count < limit) return undefined;
   return {
     why: `storage ${storage} allows the guest no further protected backup, and an unprotected one would count in your retention`,
-    remedy: `raise the limit: pvesm set ${posixQuote(storage)} --max-protected-backups ${count + 3}`,
+    remedy: rich`raise the limit: ${cmd`pvesm set ${posixQuote(storage)} --max-protected-backups ${count + 3}`}`,
   };
 }
 

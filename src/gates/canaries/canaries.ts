@@ -8,6 +8,7 @@ import { filterUpdatesToTry, hasVersionAfterUpgrade, listUpdates } from './canar
 import { isGuestInDrainScope, type DrainScope } from '../../model/plan/drain-scope.ts';
 import { getPurpose } from '../../model/run/run-spec.ts';
 import type { RunConfig } from '../../config/run-config.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export type Canary =
   | { readonly state: 'running'; readonly guest: GuestFacts }
@@ -84,12 +85,12 @@ export interface SuspectVersion extends PackageVersion {
 }
 
 /** `proxroll rollback` knows the previous version only of a package that a run has upgraded. */
-export function formatPackageRollbackAdvice(node: string, suspects: readonly SuspectVersion[]): string {
+export function formatPackageRollbackAdvice(node: string, suspects: readonly SuspectVersion[]): RichText {
   const undoable = suspects.filter(({ isInstalledByHand }) => isInstalledByHand !== true);
   const [first, ...others] = undoable.length > 0 ? undoable : suspects;
   const { name = 'NAME', version = 'VERSION' } = first ?? {};
   const alternatives = others.length === 0 ? '' : ` (or ${others.map((other) => other.name).join(', ')})`;
   return undoable.length > 0
-    ? `to go back: proxroll rollback ${node} --package ${name}${alternatives}`
-    : `to go back, install the previous ${name}${alternatives} on ${node} with apt, and keep the new one out: proxroll reject ${name} ${version}`;
+    ? rich`to go back: ${cmd`proxroll rollback ${node} --package ${name}${alternatives}`}`
+    : rich`to go back, install the previous ${name}${alternatives} on ${node} with apt, and keep the new one out: ${cmd`proxroll reject ${name} ${version}`}`;
 }

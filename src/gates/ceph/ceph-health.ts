@@ -20,6 +20,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { formatList, formatShortList, pluralize } from '../../model/text/format.ts';
 import { listCephRedundancyProblems, type CephProblem, type CephWork } from './ceph-redundancy.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface CephJudgementRequest {
   readonly ceph: QueryResult<CephFacts>;
@@ -114,14 +115,14 @@ export function findUncleanPlacementGroups({
   const groups = `${pluralize(unsettledPgs, 'placement group')} ${unsettledPgs === 1 ? 'is' : 'are'} not active+clean`;
   const brake = flags.find((flag) => recoveryBlockingFlags.includes(flag));
   const problem = { headline: 'Ceph is not clean', evidence: groups, endangers: ['stop-osds'] } as const;
-  if (brake !== undefined) return { ...problem, advice: `let Ceph finish moving data: ceph osd unset ${brake}` };
+  if (brake !== undefined) return { ...problem, advice: rich`let Ceph finish moving data: ${cmd`ceph osd unset ${brake}`}` };
   // Peering placement groups count as recovering, unless Ceph raises PG_AVAILABILITY, which shows that they are stuck.
   if (isRecovering !== true || checks.includes('PG_AVAILABILITY'))
-    return { ...problem, advice: 'see ceph health detail, and wait until ceph -s shows all placement groups as active+clean' };
+    return { ...problem, advice: rich`see ${cmd`ceph health detail`}, and wait until ceph -s shows all placement groups as active+clean` };
   return {
     ...problem,
     headline: 'Ceph is rebalancing or recovering',
-    advice: 'no action needed; to follow the progress: ceph -s',
+    advice: rich`no action needed; to follow the progress: ${cmd`ceph -s`}`,
     passes: true,
   };
 }
@@ -139,7 +140,7 @@ const anyDaemonStop: readonly CephWork[] = ['stop-daemons'];
 const anyDisruption: readonly CephWork[] = ['move-guests', 'stop-daemons'];
 
 function buildUnknownHealthFinding(why: string): CephFinding {
-  const advice = 'run ceph -s on this node; when it shows the monitors in quorum: proxroll check';
+  const advice = rich`run ${cmd`ceph -s`} on this node; when it shows the monitors in quorum: ${cmd`proxroll check`}`;
   return { severity: 'unknown', subject: 'cluster', headline: 'the health of Ceph is unknown', evidence: why, advice };
 }
 
@@ -174,7 +175,11 @@ function describeRestartTask({ node, user, upid }: TaskFacts): CephProblem {
 }
 
 /** Nothing can be repaired on a node that is off, and its disks are probably intact. So its start replaces any other advice. */
-function adviseStartingHosts(type: CephDaemonType, ceph: PresentCephFacts, offlineNodes: readonly string[]): { readonly advice?: string } {
+function adviseStartingHosts(
+  type: CephDaemonType,
+  ceph: PresentCephFacts,
+  offlineNodes: readonly string[],
+): { readonly advice?: RichText } {
   const hosts = offlineNodes.filter((node) => listCephDaemonsInService(ceph, node).some((daemon) => daemon.type === type));
   return hosts.length === 0 ? {} : { advice: `bring ${formatList(hosts)} back online` };
 }
@@ -191,13 +196,13 @@ function listDownOsds(
   const suspects = nodesWithNewKernel.filter((node) => osdsByHost[node]?.some((id) => down?.includes(`osd.${id}`) ?? true));
   const alternative =
     suspects.length === 0
-      ? 'or mark it out if its disk has failed (ceph osd out ID)'
+      ? rich`or mark it out if its disk has failed (${cmd`ceph osd out ID`})`
       : `but mark none out, because the new kernel of ${formatList(suspects)} may be the cause`;
   return [
     {
       headline: `${pluralize(count, 'OSD')} of Ceph ${count === 1 ? 'is' : 'are'} down`,
       evidence: down === undefined ? `${osdsUp} of ${osds} are up` : formatShortList(down),
-      advice: `start each OSD that is down, ${alternative}; then wait until Ceph is clean`,
+      advice: rich`start each OSD that is down, ${alternative}; then wait until Ceph is clean`,
       endangers: ['stop-osds'],
     },
   ];
@@ -209,7 +214,7 @@ function listMissingManager({ managers }: PresentCephFacts): readonly CephProble
     {
       headline: 'Ceph has no active manager',
       evidence: 'without an active manager, Ceph reports an outdated state of its placement groups',
-      advice: 'on a node with a manager: systemctl restart ceph-mgr.target',
+      advice: rich`on a node with a manager: ${cmd`systemctl restart ceph-mgr.target`}`,
       endangers: anyDaemonStop,
     },
   ];
@@ -226,7 +231,7 @@ function listHealthCodeProblems(ceph: PresentCephFacts, { acceptedCodes, offline
   const warnings = unaccepted.filter(
     (code) => !errors.includes(code) && !harmlessCephCodes.includes(code) && !isJudgedDirectly(code, ceph),
   );
-  const advice = 'see ceph health detail and fix the cause; if it is harmless, add the code to harmless_ceph_checks';
+  const advice = rich`see ${cmd`ceph health detail`} and fix the cause; if it is harmless, add the code to harmless_ceph_checks`;
   return [
     ...reportIfAny(blockingErrors, { headline: 'Ceph reports an error', advice, endangers: anyDisruption }),
     ...reportIfAny(warnings, {
@@ -274,7 +279,7 @@ function reportIfAny(codes: readonly string[], problem: Omit<CephProblem, 'evide
 interface SetFlag {
   readonly flag: string;
   readonly label: string;
-  readonly unsetCommand: string;
+  readonly unsetCommand: RichText;
   /** True if the administrator has accepted the health code that Ceph raises for the flag. */
   readonly isAccepted: boolean;
 }
@@ -290,7 +295,7 @@ function listFlagProblems(ceph: PresentCephFacts, request: CephJudgementRequest)
     const commands = [...new Set(flags.map(({ unsetCommand }) => unsetCommand))];
     return reportIfAny(
       flags.map(({ label }) => label),
-      { headline, advice: `${advice}: ${commands.join('; ')}`, endangers },
+      { headline, advice: rich`${advice}: ${joinText(commands, '; ')}`, endangers },
     );
   };
   return [
@@ -314,7 +319,7 @@ function listForeignFlags(
   const clusterWide = flags.map((flag) => ({
     flag,
     label: flag,
-    unsetCommand: `ceph osd unset ${posixQuote(flag.startsWith('pause') ? 'pause' : flag)}`,
+    unsetCommand: cmd`ceph osd unset ${posixQuote(flag.startsWith('pause') ? 'pause' : flag)}`,
     isAccepted: acceptedCodes.includes('OSDMAP_FLAGS'),
   }));
   const onGroups = Object.entries(groupFlags).flatMap(([target, set]) =>

@@ -2,6 +2,7 @@
 import type { CephDaemonType, CephPool, PresentCephFacts } from '../../model/cluster/ceph.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatList, formatShortList } from '../../model/text/format.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** The kinds of work on a node that Ceph's state can endanger. `stop-daemons` covers daemons of every type, including OSDs. */
 export type CephWork = 'move-guests' | 'stop-daemons' | 'stop-osds' | 'reboot';
@@ -47,8 +48,7 @@ function listPoolProblems(node: string, { pools = [], indispensableHosts, unsett
           withoutSpare.length > 0
             ? describePools(withoutSpare)
             : '"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean',
-        advice:
-          'make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ceph osd pool ls detail); or set "reboot: never" to install updates only',
+        advice: rich`make sure that each pool has a size above its min_size and keeps its copies on different hosts (see ${cmd`ceph osd pool ls detail`}); or set "reboot: never" to install updates only`,
         endangers: ['stop-osds'],
       },
     ];
@@ -78,7 +78,7 @@ function listQuorumProblems(node: string, { monitors }: PresentCephFacts, isOnNo
     {
       headline: `Ceph would lose monitor quorum without ${node}`,
       evidence: `${inQuorum.length} of ${configured} are in quorum, and ${needed} are needed`,
-      advice: 'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
+      advice: rich`start the monitors that are down (see ${cmd`ceph mon stat`}), or add a monitor on another node`,
       endangers: ['reboot'],
     },
   ];
@@ -90,7 +90,7 @@ function listManagerProblems(node: string, { managers }: PresentCephFacts, isOnN
     {
       headline: `Ceph would have no manager without ${node}`,
       evidence: 'this node runs the active Ceph manager, and there is no standby',
-      advice: 'add a manager on another node: pveceph mgr create',
+      advice: rich`add a manager on another node: ${cmd`pveceph mgr create`}`,
       endangers: ['reboot'],
     },
   ];
@@ -118,7 +118,7 @@ function listCephFsProblems(
     {
       headline: `CephFS would be unavailable without ${node}`,
       evidence: `no standby on another node can take over ${formatList([...new Set(needs)])}; ${usage}`,
-      advice: 'add a metadata server on another node: pveceph mds create',
+      advice: rich`add a metadata server on another node: ${cmd`pveceph mds create`}`,
       endangers: guests.length > 0 ? ['reboot'] : [],
     },
   ];

@@ -4,6 +4,7 @@ import type { CephStopSafety } from '../../model/cluster/ceph.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatNodeConnections, type NodeConnection } from './routers.ts';
 import { describeUnidentifiedStorage, suggestNamingStorageServer, type UnidentifiedStorage } from '../storage/unidentified-storages.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** A service that a machine provides, such as storage or DNS, together with the data needed to decide whether it may be interrupted. */
 export type MachineDependency = ProvidedService & {
@@ -38,21 +39,21 @@ type ProvidedService =
   /** The machine is a server that is about to be rolled back, which would discard what these clients write, even after they have finished. */
   | { readonly kind: 'clients-since-snapshot'; readonly activities: readonly string[] }
   /** The machine is a guest that a backup or another task has locked. `fix` says how to remove a lock that no task holds. */
-  | { readonly kind: 'lock'; readonly lock: string; readonly fix: string }
+  | { readonly kind: 'lock'; readonly lock: string; readonly fix: RichText }
   /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: MachineDowntimeBlocker };
 
 export interface MachineDowntimeBlocker {
   readonly why: string;
   /** Advice on how the administrator can resolve the problem. */
-  readonly fix: string;
+  readonly fix: RichText;
   /** True if the problem may clear by itself, so that waiting makes sense. */
   readonly transient: boolean;
 }
 
 export type MachineDowntimeVerdict =
   | { readonly kind: 'proceed' }
-  | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: string };
+  | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: RichText };
 
 /** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
 export function assessMachineDowntime(dependencies: readonly QueryResult<MachineDependency>[]): MachineDowntimeVerdict {
@@ -74,7 +75,10 @@ export function assessMachineDowntime(dependencies: readonly QueryResult<Machine
   return {
     kind: objections.every(({ transient }) => transient) ? 'wait' : 'refuse',
     why: objections.map(({ why }) => why).join('; '),
-    fix: objections.map(({ fix }) => fix).join('; '),
+    fix: joinText(
+      objections.map(({ fix }) => fix),
+      '; ',
+    ),
   };
 }
 
@@ -94,7 +98,7 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
     case 'autostart': {
       const { node, consumers } = dependency;
       const why = `it provides the storage for ${formatShortList(consumers)}, which ${node} is about to start after its boot`;
-      return [{ why, fix: `wait until ${node} has started its guests (systemctl status pve-guests)`, transient: true }];
+      return [{ why, fix: rich`wait until ${node} has started its guests (${cmd`systemctl status pve-guests`})`, transient: true }];
     }
     case 'unidentified-storage': {
       const { storage } = dependency;
@@ -105,7 +109,13 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       if (remainingVotes >= requiredVotes) return [];
       const votes = `the reachable nodes have ${pluralize(remainingVotes, 'vote')}, ${dependency.requiredVotes ?? 'more'} are needed`;
       const role = dependency.isRouter === true ? 'is the router to' : 'runs';
-      return [{ why: `it ${role} the quorum device, and ${votes}`, fix: 'bring the missing node back (pvecm status)', transient: true }];
+      return [
+        {
+          why: `it ${role} the quorum device, and ${votes}`,
+          fix: rich`bring the missing node back (${cmd`pvecm status`})`,
+          transient: true,
+        },
+      ];
     }
     case 'cluster-network': {
       if (dependency.connections.length === 0) return [];
@@ -125,7 +135,7 @@ function findObjections(dependency: MachineDependency): readonly MachineDowntime
       return [
         {
           why: `it is not safe to stop Ceph ${daemons}: ${safety.why}`,
-          fix: 'check ceph -s, and wait until Ceph has recovered',
+          fix: rich`check ${cmd`ceph -s`}, and wait until Ceph has recovered`,
           transient: true,
         },
       ];

@@ -5,11 +5,12 @@ import type { QueryResult } from '../../model/query-result.ts';
 import type { PauseReason } from '../../model/run/pause.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import type { RecoveryProblem } from '../admission/acceptance.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface MaintainedNodeFacts {
   /** The packages that dpkg has not finished installing. `repair` holds the commands that finish them. */
   readonly unfinishedPackages: QueryResult<
-    'none' | { readonly names: readonly string[]; readonly isDpkgRunning: boolean; readonly repair: string }
+    'none' | { readonly names: readonly string[]; readonly isDpkgRunning: boolean; readonly repair: RichText }
   >;
   /** The version of Proxmox VE before the drain, if it was known. */
   readonly versionBefore: string | undefined;
@@ -23,20 +24,21 @@ export interface MaintainedNodeFacts {
 /** Returns why the work on the node is not finished, or `undefined` if nothing shows that. None of these reasons can be overridden. */
 export function findUnfinishedMaintenance(node: string, facts: MaintainedNodeFacts): PauseReason | undefined {
   const { unfinishedPackages: packages, versionBefore, version, hasRebooted, rebootReasons } = facts;
-  const refuse = (headline: string, evidence: string, fix: string) => ({
+  const refuse = (headline: string, evidence: string, fix: RichText) => ({
     headline: `${headline}, so it stays drained`,
     evidence,
-    advice: `${fix}; then: proxroll undrain ${node}`,
+    advice: rich`${fix}; then: ${cmd`proxroll undrain ${node}`}`,
   });
-  if (!packages.known) return refuse(`the state of the packages on ${node} is unknown`, packages.why, `on ${node}: dpkg --audit`);
+  if (!packages.known)
+    return refuse(`the state of the packages on ${node} is unknown`, packages.why, rich`on ${node}: ${cmd`dpkg --audit`}`);
   if (packages.value !== 'none') {
     const { names, isDpkgRunning, repair } = packages.value;
     const evidence = `not fully installed: ${formatTruncatedList(names) || 'unnamed packages'}`;
     return isDpkgRunning
       ? refuse(`${node} is still installing packages`, evidence, 'wait until the installation has finished')
-      : refuse(`${node} has half-installed packages`, evidence, `on ${node}: ${repair}`);
+      : refuse(`${node} has half-installed packages`, evidence, rich`on ${node}: ${repair}`);
   }
-  if (!version.known) return refuse(`the version of Proxmox VE on ${node} is unknown`, version.why, `on ${node}: pveversion`);
+  if (!version.known) return refuse(`the version of Proxmox VE on ${node} is unknown`, version.why, rich`on ${node}: ${cmd`pveversion`}`);
   if (versionBefore === undefined) return undefined;
   const [from, to] = [extractPveVersion(versionBefore), extractPveVersion(version.value)];
   if (getMajorVersion(from) === getMajorVersion(to) || (hasRebooted && rebootReasons.length === 0)) return undefined;

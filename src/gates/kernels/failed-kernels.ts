@@ -12,6 +12,7 @@ import { mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand } from '../../model/run/rollback.ts';
 import type { WatchedNode } from '../node-health/watched-nodes.ts';
 import { toKernelFailure } from './kernel-record.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface SuspectKernel extends KernelFailure, Pick<KernelRecord, 'node' | 'kernel' | 'companions'> {
   /** Set if the node's health could not be read. */
@@ -115,9 +116,9 @@ export function formatSuspectPackages(suspect: Pick<SuspectKernel, 'kernel' | 'c
 export function formatKernelRollbackAdvice(
   { node, kernel }: Pick<SuspectKernel, 'node'> & Partial<Pick<SuspectKernel, 'kernel'>>,
   nodes: KernelSituation['nodes'] = [],
-): string {
+): RichText {
   const host = nodes.find(({ name }) => name === node)?.host;
   const installed = host?.answered === true && host.facts.kernel.known ? host.facts.kernel.value.installed : [];
   const isSuperseded = kernel !== undefined && compareVersions(findNewestProxmoxKernel(installed) ?? kernel, kernel) > 0;
-  return `to keep that kernel off all nodes: ${formatRollbackCommand(isSuperseded ? buildKernelRollbackRequest(node, kernel) : { node })}`;
+  return rich`to keep that kernel off all nodes: ${formatRollbackCommand(isSuperseded ? buildKernelRollbackRequest(node, kernel) : { node })}`;
 }

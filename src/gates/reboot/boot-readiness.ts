@@ -4,6 +4,7 @@ import { listKernelsWithHeaders, type DkmsFacts } from '../../model/kernels/boot
 import type { Finding } from '../../model/run/finding.ts';
 import type { BootLoader, BootPartition, HostFacts } from '../../model/cluster/node.ts';
 import { posixQuote, posixQuoteAll } from '../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface BootReadinessInput {
   readonly node: string;
@@ -66,7 +67,7 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
       severity: 'blocker',
       headline: `${node} may not boot kernel ${wanted}`,
       evidence: `it is ${lacking}`,
-      advice: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
+      advice: rich`on ${node}: ${cmd`proxmox-boot-tool refresh`}, then ${cmd`proxmox-boot-tool status`}`,
     });
   if (gone.length > 0)
     obstacles.push({
@@ -74,7 +75,7 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
       severity: 'warning',
       headline: `an EFI partition of ${node} is missing, so the node can only boot from the remaining ones`,
       evidence: `listed, but missing: ${formatList(gone.map(({ uuid }) => uuid))}`,
-      advice: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
+      advice: rich`on ${node}: ${cmd`proxmox-boot-tool clean`}; then, for the new disk: ${cmd`proxmox-boot-tool format PARTITION`}, and ${cmd`proxmox-boot-tool init PARTITION`}`,
     });
   return obstacles;
 }
@@ -106,7 +107,7 @@ function createMissingDiskObstacle(node: string, place: string, disk: string): O
     severity: 'blocker',
     headline: `${node} would stop in emergency mode at its next boot`,
     evidence: `/etc/fstab mounts ${place} from ${disk}, but no such file system exists`,
-    advice: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
+    advice: rich`on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: ${cmd`systemctl daemon-reload`}`,
   };
 }
 
@@ -120,7 +121,7 @@ function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadines
       severity: 'blocker',
       headline: `/etc/pve would be missing on ${node} after its next boot`,
       evidence: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, but pve-cluster needs a non-loopback address`,
-      advice: `on ${node}: add its IP address and name to /etc/hosts, and verify with: getent ahosts ${node}`,
+      advice: rich`on ${node}: add its IP address and name to /etc/hosts, and verify with: ${cmd`getent ahosts ${node}`}`,
     },
   ];
 }
@@ -151,14 +152,14 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     if (isInstalledFor(name, next) || !(isInUse || isAvailableNow)) return [];
     const usage = isInUse ? `${name} is in use` : `${name} is not loaded now`;
     const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${getHeaderPackage(next)} is not installed`;
-    const install = `apt install ${posixQuoteAll([...getSeriesHeaderPackage(next), getHeaderPackage(next)])}`;
-    const build = `dkms install --force ${posixQuote(`${name}/${version}`)} -k ${posixQuote(next)} && update-initramfs -u -k ${posixQuote(next)}`;
-    const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
+    const install = cmd`apt install ${posixQuoteAll([...getSeriesHeaderPackage(next), getHeaderPackage(next)])}`;
+    const build = cmd`dkms install --force ${posixQuote(`${name}/${version}`)} -k ${posixQuote(next)} && update-initramfs -u -k ${posixQuote(next)}`;
+    const fix = isKernelPending ? install : hasHeaders ? build : rich`${install} && ${build}`;
     // A next kernel that is installed but not the default was selected for a one-time trial boot. Resuming the run would select that kernel
     // again, so the user must cancel the run before pinning the old one.
-    const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
-    const pinCommand = `proxmox-boot-tool kernel pin ${posixQuote(running)} && proxmox-boot-tool refresh`;
-    const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}${pinCommand}`;
+    const cancel = isKernelPending || next === expected ? '' : rich`${cmd`proxroll cancel`}, then `;
+    const pinCommand = cmd`proxmox-boot-tool kernel pin ${posixQuote(running)} && proxmox-boot-tool refresh`;
+    const pin = next === running ? '' : rich`; or stay on the running kernel: ${cancel}${pinCommand}`;
     return [
       {
         check: 'next-boot',
@@ -167,7 +168,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
         severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
         headline: `${node} would boot kernel ${next} without the DKMS module ${name}`,
         evidence: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
-        advice: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${posixQuote(`${name}/${version}`)} --all`,
+        advice: rich`on ${node}: ${fix}${pin}; or, if the module is not needed: ${cmd`dkms remove ${posixQuote(`${name}/${version}`)} --all`}`,
         // A missing ZFS module gets no key, so `--accept` cannot override it: without the module, the node could not import its pools.
         ...(name === 'zfs' ? {} : { key: { kind: 'dkms', names: [`${name}@${next}`] } }),
       },
@@ -202,6 +203,6 @@ function createUnknownObstacle(node: string, question: string, why: string): Obs
     severity: 'unknown',
     headline: `cannot determine ${question}`,
     evidence: why,
-    advice: `fix the failing command on ${node}, then: proxroll check`,
+    advice: rich`fix the failing command on ${node}, then: ${cmd`proxroll check`}`,
   };
 }

@@ -15,6 +15,7 @@ import { formatBytes, formatShortList } from '../../model/text/format.ts';
 import { findPoolFault, minPoolFreeBytes, type PoolState } from '../storage/pool-fault.ts';
 import { listRollbackBlockers } from './zfs-rollback.ts';
 import { formatZfsSnapshot, type ZfsSnapshot } from '../../model/guests/zfs-snapshot.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export type RollbackRequirement =
   | { readonly kind: 'thin'; readonly limits: ThinPoolLimits }
@@ -31,7 +32,7 @@ export type RollbackStorageVerdict =
   | { readonly kind: 'possible' }
   | { readonly kind: 'unknown'; readonly why: string }
   /** The storage must be repaired or get room. Until then, a rollback by hand is just as dangerous. */
-  | { readonly kind: 'not-ready'; readonly why: string; readonly remedy: string }
+  | { readonly kind: 'not-ready'; readonly why: string; readonly remedy: RichText }
   /** Only the administrator may give the newer snapshots up. */
   | { readonly kind: 'newer-snapshots'; readonly why: string };
 

@@ -12,6 +12,7 @@ import {
 } from '../../model/hooks/hook.ts';
 import type { ResolvedPath } from '../../model/resolved-path.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Returns whether a hook applies to a machine or to the whole run. Without `only`, it applies to everything that `for` names. If it is
@@ -81,7 +82,7 @@ export function hasAfterHookFailed({ end, outcome = 'paused' }: HookExecution): 
 
 export interface HookProgramProblem {
   readonly headline: string;
-  readonly fix: string;
+  readonly fix: RichText;
 }
 
 /**
@@ -99,15 +100,17 @@ export function findHookProgramProblem(program: string, { components, error }: R
   // The mode of a symbolic link has no meaning. Who can replace the link depends on its folder.
   for (const { path, mode, owner } of components.filter((component) => !component.mode.startsWith('l'))) {
     const name = path === program ? program : `${path}, which leads to ${program},`;
-    const fix = (command: string) => `move the program to a folder such as /usr/local/sbin, or run: ${command}`;
-    if (owner !== 'root') return { headline: `${name} belongs to ${owner} instead of root`, fix: fix(`chown root ${posixQuote(path)}`) };
+    const fix = (command: RichText) => rich`move the program to a folder such as /usr/local/sbin, or run: ${command}`;
+    if (owner !== 'root') return { headline: `${name} belongs to ${owner} instead of root`, fix: fix(cmd`chown root ${posixQuote(path)}`) };
     if (mode[5] !== 'w' && mode[8] !== 'w') continue;
     // A sticky folder such as /tmp is meant to be shared, so its mode must not be changed.
     const isShared = mode[9] === 't';
     return {
       headline: `${name} is writable by users other than root`,
-      fix: isShared ? 'move the program to a folder such as /usr/local/sbin' : fix(`chmod go-w ${posixQuote(path)}`),
+      fix: isShared ? 'move the program to a folder such as /usr/local/sbin' : fix(cmd`chmod go-w ${posixQuote(path)}`),
     };
   }
-  return /[xst]/.test(file.mode) ? undefined : { headline: `${program} is not executable`, fix: `run: chmod u+x ${posixQuote(program)}` };
+  return /[xst]/.test(file.mode)
+    ? undefined
+    : { headline: `${program} is not executable`, fix: rich`run: ${cmd`chmod u+x ${posixQuote(program)}`}` };
 }

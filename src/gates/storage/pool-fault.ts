@@ -5,6 +5,7 @@
 import type { ThinPoolUsage } from '../../model/storage/thin-pool.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { mib } from '../../model/text/format.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Running guests use this much up within moments, so a pool with less counts as full. */
 export const minPoolFreeBytes = 256 * mib;
@@ -30,7 +31,7 @@ export interface PoolFault {
   /** The storage as `NODE/STORAGE`. */
   readonly faultyPool: string;
   readonly why: string;
-  readonly remedy: string;
+  readonly remedy: RichText;
 }
 
 /**
@@ -70,15 +71,15 @@ function describeFault(
     case 'plain':
       return condition.freeBytes < minFreeBytes ? full : undefined;
     case 'zfs-stopped':
-      return { why: `the ZFS pool of ${subject} is ${condition.state.toLowerCase()}`, remedy: `on ${node}: zpool status` };
+      return { why: `the ZFS pool of ${subject} is ${condition.state.toLowerCase()}`, remedy: rich`on ${node}: ${cmd`zpool status`}` };
     case 'thin': {
       const { name, health, freeBytes, metadataPercent } = condition;
       if (health !== '' && health !== 'out_of_data')
-        return { why: `LVM reports ${subject} as ${health}`, remedy: `repair the pool on ${node}; see man lvmthin` };
+        return { why: `LVM reports ${subject} as ${health}`, remedy: rich`repair the pool on ${node}; see ${cmd`man lvmthin`}` };
       if (metadataPercent >= fullMetadataPercent)
-        return { why: `the metadata of ${subject} is full`, remedy: `on ${node}: lvextend --poolmetadatasize +1G ${name}` };
+        return { why: `the metadata of ${subject} is full`, remedy: rich`on ${node}: ${cmd`lvextend --poolmetadatasize +1G ${name}`}` };
       if (health === '' && freeBytes >= minFreeBytes) return undefined;
-      return { ...full, remedy: `${full.remedy}; to free the blocks of a container's deleted files: pct fstrim VMID` };
+      return { ...full, remedy: rich`${full.remedy}; to free the blocks of a container's deleted files: ${cmd`pct fstrim VMID`}` };
     }
   }
 }

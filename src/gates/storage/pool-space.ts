@@ -8,6 +8,7 @@ import type { GuestVolume } from '../../model/guests/guest.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatBytes } from '../../model/text/format.ts';
 import { isVolumeInSnapshots } from '../../model/guests/disks.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface PoolFacts {
   readonly node: string;
@@ -21,7 +22,7 @@ export interface PoolFacts {
 
 export type PoolVerdict =
   | { readonly kind: 'enough' }
-  | { readonly kind: 'short' | 'unknown'; readonly why: string; readonly remedy: string };
+  | { readonly kind: 'short' | 'unknown'; readonly why: string; readonly remedy: RichText };
 
 /** A disk of these storage types has all its space from the start, so writing to it takes nothing from other guests. */
 const preallocatedTypes: readonly string[] = ['lvm', 'iscsi', 'iscsidirect'];
@@ -83,7 +84,7 @@ function assessPool({ node, storage, usage, snapshotBytes, usedReservationBytes 
     return {
       kind: 'unknown',
       why: `cannot tell how full ${subject} is: ${usage.why}`,
-      remedy: `on ${node}: pvesm status; make storage ${storage} available on ${node}`,
+      remedy: rich`on ${node}: ${cmd`pvesm status`}; make storage ${storage} available on ${node}`,
     };
   const { freeBytes, thinPool } = usage.value;
   if (snapshotBytes !== undefined)

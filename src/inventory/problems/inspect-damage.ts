@@ -70,7 +70,7 @@ export async function listProbeRegressions(title: string, context: RunContext): 
     context,
   );
   const found = target && findPostRestartHealthProblem({ ...target, observed: knownValue(await target.probe()) });
-  return found === undefined ? [] : [found.problem];
+  return found === undefined ? [] : [String(found.problem)];
 }
 
 /**

@@ -7,9 +7,10 @@ import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { describeObstacle } from '../../model/run/node-limit.ts';
 import { defaultScheduleName, formatNodeRetryOption } from '../../model/schedules/run-schedule.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { findRemainingObstacle } from '../../stages/pve/checks/node-limits.ts';
+import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 
 const endedCause = 'the timer had to skip its update or reboot, for an obstacle that has gone since';
 const unfinishedRunCause = 'the timer had to skip its update or reboot, and a later run has not ended';
@@ -32,17 +33,24 @@ export function recheckNodeObstacle(
     const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
     const now = findRemainingObstacle(title, checks, cluster, { ...applyRunSchedule(runtime.config, schedule), windows: [] });
     if (now === undefined) {
-      const advice = parseAdviceSteps(`wait for the timer, or patch it now: proxroll run${formatNodeRetryOption(title, schedule)} --now`);
+      const advice = toAdviceSteps(
+        rich`wait for the timer, or patch it now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
+      );
       return { ...work, cause: endedCause, advice, obstacle: { checks } };
     }
     if (redact(now.headline) === headline) return work;
     // The checks take an unfinished run's own changes for obstacles, and would advise ending the HA maintenance of a damaged node.
     if (hasUnfinishedRun)
-      return { ...work, cause: unfinishedRunCause, advice: parseAdviceSteps('to see that run: proxroll status'), obstacle: { checks } };
+      return {
+        ...work,
+        cause: unfinishedRunCause,
+        advice: toAdviceSteps(rich`to see that run: ${cmd`proxroll status`}`),
+        obstacle: { checks },
+      };
     return {
       ...work,
       cause: toSingleLine(redact(describeObstacle(now)), maxReasonLength),
-      advice: parseAdviceSteps(redact(now.advice)),
+      advice: toAdviceSteps(replaceInText(now.advice, redact)),
       obstacle: { checks, headline: redact(now.headline) },
     };
   };

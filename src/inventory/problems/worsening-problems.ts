@@ -6,7 +6,7 @@ import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
 import { toWorsening } from '../worsened-nodes.ts';
-import { parseAdviceSteps } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 
 export function updateWorseningProblems(
   records: readonly MachineRecord[],
@@ -24,7 +24,7 @@ export function updateWorseningProblems(
     const holdsKernel = worsening?.holdsKernel === true;
     const problem = worsening && {
       cause: describeWorsening(worsening),
-      advice: parseAdviceSteps(formatWorseningAdvice(title)),
+      advice: toAdviceSteps(formatWorseningAdvice(title)),
       holdsKernel,
       sinceMs: record.worsening?.holdsKernel === holdsKernel ? record.worsening.sinceMs : cluster.takenAtMs,
     };

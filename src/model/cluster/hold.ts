@@ -7,6 +7,7 @@
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { parseDateTime } from '../time/point-in-time.ts';
 import { getLocalOffsetMs } from '../time/time-zone.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 /** `proxroll hold` writes this file and `proxroll unhold` removes it. */
 export const nodeHoldPath = '/etc/proxroll/hold';
@@ -178,14 +179,14 @@ export function isPlannedHold(hold: HoldStatus): boolean {
   return hold.known && hold.isPlanned === true;
 }
 
-export function formatReleaseHoldHint(node: string | undefined, path: string): string {
-  if (node === undefined) return 'to allow scheduled runs again: proxroll unhold --cluster';
-  return `to release the hold: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
+export function formatReleaseHoldHint(node: string | undefined, path: string): RichText {
+  if (node === undefined) return rich`to allow scheduled runs again: ${cmd`proxroll unhold --cluster`}`;
+  return rich`to release the hold: ${path === nodeHoldPath ? cmd`proxroll unhold ${node}` : rich`on ${node}: ${cmd`rm ${path}`}`}`;
 }
 
 /** Describes a hold in one line that quotes the file's content and says how to release it. */
-export function formatHoldStatus(hold: HoldStatus): string {
-  return hold.known ? `${describeHold(hold)}; ${formatReleaseHoldHint(hold.node, hold.path)}` : describeHold(hold);
+export function formatHoldStatus(hold: HoldStatus): RichText {
+  return hold.known ? rich`${describeHold(hold)}; ${formatReleaseHoldHint(hold.node, hold.path)}` : describeHold(hold);
 }
 
 export function describeHold(hold: HoldStatus): string {

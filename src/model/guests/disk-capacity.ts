@@ -10,6 +10,7 @@ import { packIntoBins } from './bin-packing.ts';
 import { indexStoragesByNode, listLocalDisks } from './disks.ts';
 import type { EvacuationMethod } from './evacuation-method.ts';
 import type { GuestFacts } from './guest.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export interface DiskCapacityOptions {
   readonly method?: EvacuationMethod;
@@ -64,11 +65,14 @@ export function findThinPoolObstacle(
   storage: string,
   { thinPools }: ClusterState,
   { nearlyFull }: DiskCapacityOptions = {},
-): { readonly why: string; readonly remedy: string } | undefined {
+): { readonly why: string; readonly remedy: RichText } | undefined {
   const usage = thinPools?.find((pool) => pool.node === node && pool.storage === storage)?.usage;
   if (usage === undefined || (nearlyFull === 'allow' && (!usage.known || usage.value.health === ''))) return undefined;
   if (usage.known) return findThinPoolProblem(usage.value, { node, storage });
-  return { why: `the state of the thin pool of storage ${storage} is unknown (${usage.why})`, remedy: `on ${node}: pvesm status` };
+  return {
+    why: `the state of the thin pool of storage ${storage} is unknown (${usage.why})`,
+    remedy: rich`on ${node}: ${cmd`pvesm status`}`,
+  };
 }
 
 export interface DiskCopyCandidate {

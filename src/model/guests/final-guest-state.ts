@@ -1,6 +1,7 @@
 /** Describes the guests that ended up in an unexpected place or state after a run, and those that still run an old QEMU. */
 import { formatHealthProblem, type HealthProblem } from '../health/health.ts';
 import type { TemporaryChange } from '../run/temporary-change.ts';
+import type { RichText } from '../text/rich-text.ts';
 
 export interface PostRunGuestCheck {
   /** The guests that are not on their planned node, or that were running before the run and are stopped now. */
@@ -47,7 +48,7 @@ export function needsNoAction({ placedByHa, onNewerRelease, why }: GuestInUnexpe
 export function listPostRunGuestProblems(
   { displacedGuests, unreachableNodes = [], unresponsive = [], uncheckedReason }: PostRunGuestCheck,
   changes: readonly TemporaryChange[],
-): readonly string[] {
+): readonly RichText[] {
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
   const displaced = displacedGuests.filter((guest) => !reportedVmids.has(guest.vmid) && !needsNoAction(guest));
   return [

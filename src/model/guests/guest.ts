@@ -2,6 +2,7 @@
 import type { BackupServerTask } from '../cluster/task.ts';
 import { mapQueryResult, type QueryResult } from '../query-result.ts';
 import { posixQuote } from '../text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export type GuestKind = 'qemu' | 'lxc';
 
@@ -204,8 +205,8 @@ export function getGuestCliTool(kind: GuestKind): 'qm' | 'pct' {
 }
 
 /** Returns a command such as `qm unlock 101`, which is safe to run once no task is working on the guest. */
-export function formatUnlockCommand({ kind, vmid }: { readonly kind: GuestKind; readonly vmid: number }): string {
-  return `${getGuestCliTool(kind)} unlock ${vmid}`;
+export function formatUnlockCommand({ kind, vmid }: { readonly kind: GuestKind; readonly vmid: number }): RichText {
+  return cmd`${getGuestCliTool(kind)} unlock ${vmid}`;
 }
 
 export function formatGuestTitle(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'name' | 'configuredName'>): string {
@@ -223,8 +224,8 @@ export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string
  * Returns the commands that clear an HA service's error state. The service must be set to `disabled` first, which also stops a running
  * guest (see `man ha-manager`).
  */
-export function formatClearHaErrorHint(sid: string): string {
-  return `ha-manager set ${posixQuote(sid)} --state disabled (this stops the guest), and once the error has cleared: ha-manager set ${posixQuote(sid)} --state started`;
+export function formatClearHaErrorHint(sid: string): RichText {
+  return rich`${cmd`ha-manager set ${posixQuote(sid)} --state disabled`} (this stops the guest), and once the error has cleared: ${cmd`ha-manager set ${posixQuote(sid)} --state started`}`;
 }
 
 /** Returns true if the guest's status is known and it is not stopped. A paused guest counts as running. */
@@ -288,7 +289,7 @@ export interface GuestListRow extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' 
   readonly patchedAtMs?: number;
   /** Why the guest would not be patched. The `remedy` field below tells the user how to get it patched. */
   readonly why?: string;
-  readonly remedy?: string;
+  readonly remedy?: RichText;
 }
 
 export function getGuestUid({ config }: Pick<GuestFacts, 'config'>): string | undefined {
@@ -306,6 +307,6 @@ export function isBeingStartedByHa(guest: GuestFacts): boolean {
 }
 
 /** The hint advises no restart, because a node is fenced if its LRM dies while it holds the watchdog. */
-export function formatFrozenHaServiceHint(node: string): string {
-  return `HA services stay frozen until pve-ha-lrm is back; on ${node}: systemctl status pve-ha-lrm; start it if it has stopped, but never kill it`;
+export function formatFrozenHaServiceHint(node: string): RichText {
+  return rich`HA services stay frozen until pve-ha-lrm is back; on ${node}: ${cmd`systemctl status pve-ha-lrm`}; start it if it has stopped, but never kill it`;
 }

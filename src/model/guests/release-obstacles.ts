@@ -10,6 +10,7 @@ import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaDrainTargets } from './ha-rules.ts';
 import { listUnavoidableHaTargets } from './ha-version-targets.ts';
 import { posixQuote } from '../text/posix-quote.ts';
+import { cmd, type RichText } from '../text/rich-text.ts';
 
 /** Explains why the releases of the two nodes forbid moving any guest from `source` to `target`, whether it is running or not. */
 export function findReleaseObstacles(source: NodeFacts, target: NodeFacts): readonly string[] {
@@ -117,9 +118,9 @@ export function describeStayOnNewerRelease(node: string, home: string, cluster: 
 }
 
 /** Returns the commands that make the HA manager leave these guests alone. The guests keep running. */
-export function formatHaIgnoreCommands(guests: readonly GuestFacts[]): string {
+export function formatHaIgnoreCommands(guests: readonly GuestFacts[]): RichText {
   const sids = guests.map(getHaServiceId);
   return sids.length === 1
-    ? `ha-manager set ${posixQuote(sids.join(''))} --state ignored`
-    : `for sid in ${sids.join(' ')}; do ha-manager set $sid --state ignored; done`;
+    ? cmd`ha-manager set ${posixQuote(sids.join(''))} --state ignored`
+    : cmd`for sid in ${sids.join(' ')}; do ha-manager set $sid --state ignored; done`;
 }

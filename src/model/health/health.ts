@@ -1,6 +1,7 @@
 /** Types for comparing a machine's health before and after a run disrupts it. The baseline and the problems found are stored in the journal. */
 import type { GuestIdentity, GuestKind } from '../guests/guest.ts';
 import { formatCause, toRemark, type Cause } from '../run/cause.ts';
+import { rich, type RichText } from '../text/rich-text.ts';
 
 /** The probe that runs commands inside a machine. This name is stored in journals, so it must not change. */
 export const shellProbe = 'its shell';
@@ -86,7 +87,7 @@ export interface MachineBaseline extends HealthSubject, HealthBaseline {}
 export interface HealthProblem {
   /** The name of the affected node, guest, machine or device. */
   readonly subject: string;
-  readonly problem: string;
+  readonly problem: RichText;
   /** The parts of `problem`, if it includes advice. */
   readonly causes?: readonly Cause[];
 }
@@ -96,11 +97,11 @@ export function toHealthProblem(subject: string, cause: Cause): HealthProblem {
 }
 
 export function listProblemCauses({ problem, causes }: HealthProblem): readonly Cause[] {
-  return causes ?? [toRemark(problem)];
+  return causes ?? [toRemark(String(problem))];
 }
 
-export function formatHealthProblem({ subject, problem }: HealthProblem): string {
-  return `${subject}: ${problem}`;
+export function formatHealthProblem({ subject, problem }: HealthProblem): RichText {
+  return rich`${subject}: ${problem}`;
 }
 
 /** Names what happens to the guests of these baselines. */

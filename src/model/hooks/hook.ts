@@ -9,6 +9,7 @@ import { posixQuoteAll } from '../text/posix-quote.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import type { DisruptedMachine, DisruptionOutcome } from '../run/disruption.ts';
 import { defaultScheduleName, type RunSchedule } from '../schedules/run-schedule.ts';
+import { cmd, type RichText } from '../text/rich-text.ts';
 
 export const hookScopes = ['run', 'nodes', 'guests', 'machines'] as const;
 export type HookScope = (typeof hookScopes)[number];
@@ -167,11 +168,11 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
  *
  * @param run - The run's own log and journal leave it out.
  */
-export function formatHookCommandLine(call: HookCall, run?: HookRun): string {
+export function formatHookCommandLine(call: HookCall, run?: HookRun): RichText {
   const environment = buildHookEnvironment(call, run);
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${posixQuoteAll([value])}`);
   if (call.command.length > 1) return `run the ${call.phase} command of hook ${call.hook}, with the variables ${variables.join(' ')}`;
-  return [...variables, describeArgv(call.command)].join(' ');
+  return cmd`${[...variables, describeArgv(call.command)].join(' ')}`;
 }
 
 /** Describes a planned hook in one line, such as `around pve1, pve2; before: /usr/local/sbin/drain`. */

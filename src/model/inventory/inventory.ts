@@ -5,6 +5,7 @@
 import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
+import type { RichText } from '../text/rich-text.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
@@ -44,7 +45,7 @@ export interface InventoryRow {
   readonly drainedSinceMs?: number;
   readonly worsening?: NodeWorsening;
   /** Why the next run will skip the machine. It is missing if nothing keeps a run from patching it. */
-  readonly skipReason?: { readonly why: string; readonly fix?: string };
+  readonly skipReason?: { readonly why: string; readonly fix?: RichText };
   /** The schedules that install its updates. It is missing without named schedules, because the timer then includes every machine. */
   readonly schedules?: readonly string[];
   /**
@@ -97,7 +98,7 @@ export interface UpdateReading {
   /** Why the machine needs a restart. The list is empty if it needs none. */
   readonly restartReasons: QueryResult<readonly string[]>;
   /** How to restart the machine. It is set only if the machine needs a restart for which no run restarts it. */
-  readonly manualRestartAdvice?: string;
+  readonly manualRestartAdvice?: RichText;
   /** This is set if a pin keeps a node on an old kernel. The pin's age is that at `readAtMs`. */
   readonly kernelPin?: OutdatedKernelPin;
   /** The rejected versions that the machine still has. The field is missing if there are none. */

@@ -4,6 +4,7 @@ import { formatDays } from '../text/format.ts';
 import type { Age } from '../time/age.ts';
 import type { HostFacts } from '../cluster/node.ts';
 import { findNewestProxmoxKernel } from './kernel-waits.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export interface OutdatedKernelPin {
   readonly kernel: string;
@@ -42,8 +43,8 @@ export function formatKernelPinAge({ ms, isCertain }: Age): string {
   return ms < 86_400_000 ? 'for an unknown time' : `for at least ${formatDays(ms)}`;
 }
 
-export function formatUnpinAdvice(node: string, { isRollback, newest }: OutdatedKernelPin): string {
+export function formatUnpinAdvice(node: string, { isRollback, newest }: OutdatedKernelPin): RichText {
   if (isRollback === true)
-    return `proxroll rollback has set this pin, and the run that installs a kernel after ${newest} lifts it; if that kernel is fine after all, lift its rejection and run on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`;
-  return `when the newer kernel is safe, reset GRUB_DEFAULT if you have set it, and run on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`;
+    return rich`proxroll rollback has set this pin, and the run that installs a kernel after ${newest} lifts it; if that kernel is fine after all, lift its rejection and run on ${node}: ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}`;
+  return rich`when the newer kernel is safe, reset GRUB_DEFAULT if you have set it, and run on ${node}: ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}`;
 }

@@ -1,4 +1,5 @@
 /** Types for network devices as their controller reports them, and functions for their uplink topology. */
+import type { RichText } from '../text/rich-text.ts';
 
 export interface NetworkDevice {
   readonly mac: string;
@@ -99,5 +100,5 @@ export interface NetworkDeviceListRow extends Pick<NetworkDevice, 'mac' | 'name'
 export interface UnreachableNetworkController {
   readonly controller: string;
   readonly why: string;
-  readonly remedy?: string;
+  readonly remedy?: RichText;
 }

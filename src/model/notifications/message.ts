@@ -1,7 +1,8 @@
 /** Types and formatting for notifications. `receiver.ts` describes where they are sent. */
-import { toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
+import { toSingleLineText, toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
 import type { NamedMachineOutcome, RunOutcome } from '../run/outcome.ts';
 import type { AdviceStep } from '../text/advice-steps.ts';
+import { replaceInText, type RichText } from '../text/rich-text.ts';
 
 /**
  * The kinds of notification. `planned` is sent a day before the timer starts a run, `blocked` when a run is not allowed to start, and
@@ -62,7 +63,7 @@ export interface NotificationMessage {
   readonly news?: string;
   /** Set if the message only says that the timer does its usual work. People get it only if they have asked for its kind. */
   readonly isRoutine?: true;
-  readonly text: string;
+  readonly text: RichText;
   readonly facts: readonly NotificationFact[];
   /** A shorter replacement for `facts` that is used on small screens. */
   readonly brief?: readonly NotificationFact[];
@@ -83,7 +84,7 @@ export interface NotificationLink {
 
 export interface NotificationFact {
   readonly name: string;
-  readonly value: string;
+  readonly value: RichText;
   /** The same as `value`, divided for a layout in which commands have their own lines. */
   readonly steps?: readonly AdviceStep[];
 }
@@ -121,11 +122,11 @@ export function toShortNotification({ brief, ...message }: NotificationMessage):
 export function sanitizeNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
   const lines = (text: string) => text.split('\n').map(stripControlCharacters).join('\n');
   const sanitizeFacts = (facts: readonly NotificationFact[]) =>
-    facts.map(({ name, value }) => ({ name: toSingleLine(name), value: toSingleLine(value) }));
+    facts.map(({ name, value }) => ({ name: toSingleLine(name), value: toSingleLineText(value) }));
   return {
     ...message,
     outcome: lines(message.outcome),
-    text: lines(message.text),
+    text: replaceInText(message.text, lines),
     facts: sanitizeFacts(message.facts),
     ...(brief === undefined ? {} : { brief: sanitizeFacts(brief) }),
   };
@@ -150,7 +151,7 @@ const placeholderValues: Readonly<Record<string, (message: NotificationMessage) 
   subject: formatNotificationSubject,
   body: formatPlainTextBody,
   outcome: ({ outcome }) => outcome,
-  text: ({ text }) => text,
+  text: ({ text }) => String(text),
   facts: ({ facts }) => facts.map(({ name, value }) => `${name}: ${value}`).join('\n'),
   kind: ({ kind }) => kind,
   severity: ({ severity }) => severity,

@@ -6,37 +6,38 @@ import { isSecurityUpdate, type PackageSet, type WithheldUpdate, type Withholdin
 import { rejectionsPath } from './rejection.ts';
 import { describeKernelSeriesChange } from '../kernels/kernel-waits.ts';
 import { describeLibraryRenames } from './library-renames.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
-export const damagedRejectionsAdvice = `repair ${rejectionsPath}, or delete it and reject the versions again with proxroll reject`;
+export const damagedRejectionsAdvice = rich`repair ${rejectionsPath}, or delete it and reject the versions again with ${cmd`proxroll reject`}`;
 
 interface WithholdingText {
   readonly label: string;
   /** Says what the user does to get the update anyway, in a run of this schedule. */
-  readonly describeRemedy: (schedule: string | undefined) => string;
+  readonly describeRemedy: (schedule: string | undefined) => RichText;
 }
 
-const adviseNewApproval = (schedule: string | undefined): string =>
-  `to install the current versions, approve a new plan: proxroll approve${formatScheduleOption(schedule)}`;
+const adviseNewApproval = (schedule: string | undefined): RichText =>
+  rich`to install the current versions, approve a new plan: ${cmd`proxroll approve${formatScheduleOption(schedule)}`}`;
 
 export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText>> = {
-  rejected: { label: 'rejected', describeRemedy: () => 'to see the rejections and lift one: proxroll reject' },
+  rejected: { label: 'rejected', describeRemedy: () => rich`to see the rejections and lift one: ${cmd`proxroll reject`}` },
   'kernel-series': {
     label: 'new kernel series',
-    describeRemedy: (schedule) => `to change the series now: proxroll run${formatScheduleOption(schedule)}`,
+    describeRemedy: (schedule) => rich`to change the series now: ${cmd`proxroll run${formatScheduleOption(schedule)}`}`,
   },
   'lead-node': {
     label: 'waits for the lead node',
-    describeRemedy: (schedule) => `to install the kernel without waiting: proxroll run --now${formatScheduleOption(schedule)}`,
+    describeRemedy: (schedule) => rich`to install the kernel without waiting: ${cmd`proxroll run --now${formatScheduleOption(schedule)}`}`,
   },
   'not-approved': { label: 'not approved', describeRemedy: adviseNewApproval },
   unavailable: { label: 'approved, but no longer available', describeRemedy: adviseNewApproval },
   'failed-elsewhere': {
     label: 'failed on other machines',
-    describeRemedy: () => 'repair the machines that it broke, or lift their rejections; to see those: proxroll reject',
+    describeRemedy: () => rich`repair the machines that it broke, or lift their rejections; to see those: ${cmd`proxroll reject`}`,
   },
   'broken-repository': {
     label: 'from a broken repository',
-    describeRemedy: () => 'repair or remove that repository; to see the error, on the machine: apt-get update',
+    describeRemedy: () => rich`repair or remove that repository; to see the error, on the machine: ${cmd`apt-get update`}`,
   },
 };
 

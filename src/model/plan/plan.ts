@@ -11,6 +11,7 @@ import type { RunTargets } from './targets.ts';
 import type { EndedWorkloads } from '../health/workload.ts';
 import type { BackupJob } from '../guests/backup-job.ts';
 import type { Cause } from '../run/cause.ts';
+import { cmd, joinText, rich, type RichText } from '../text/rich-text.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -70,7 +71,7 @@ export interface NodePlan {
   /** The nodes that are patched earlier, because their present versions are too old for this node's guests. */
   readonly afterNodes?: readonly string[];
   /** A remark for the user, such as why the node has this position in the order. */
-  readonly note?: string;
+  readonly note?: RichText;
 }
 
 export interface MachinePlan {
@@ -211,7 +212,7 @@ export interface SkipReason {
   /** The parts of `why`, if it includes advice. */
   readonly causes?: readonly Cause[];
   /** What the user can do to get the machine patched. It is missing if no action is needed, and in plans saved by proxroll 0.1.0. */
-  readonly remedy?: string;
+  readonly remedy?: RichText;
   /** True if the machine is skipped because it needs nothing. Use {@link isSkippedAsUpToDate} to read it. */
   readonly upToDate?: true;
   /** True if the cause is no fault, for example a hold or a stopped guest. It does not prevent the success of a schedule. */
@@ -259,7 +260,7 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
   const causes = withheld.concat(withheldCommand ?? []).map(({ cause }) => cause);
   if (brokenRepositories !== undefined) causes.push('broken-repository');
   const remedies = [
-    ...(skipped?.unread === undefined ? [] : ['to read the changelogs again: proxroll updates --refresh']),
+    ...(skipped?.unread === undefined ? [] : [rich`to read the changelogs again: ${cmd`proxroll updates --refresh`}`]),
     ...(skipped === undefined ? [] : [`to install skipped updates, add them to upgrade_also or set ${upgradeKey}: full`]),
     ...new Set(causes.map((cause) => withholdingTexts[cause].describeRemedy(schedule?.name))),
   ];
@@ -267,7 +268,7 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
   const failedElsewhere = withheld.concat(withheldCommand ?? []).filter(({ cause }) => cause === 'failed-elsewhere');
   return {
     why: leftOut.join('; '),
-    remedy: remedies.join('; '),
+    remedy: joinText(remedies, '; '),
     hasSkippedUpdates: true,
     ...(leftByApproval.length === 0 ? {} : { leftByApproval }),
     ...(failedElsewhere.length === 0 ? {} : { failedElsewhere }),

@@ -1,6 +1,7 @@
 /** A snapshot or backup from before one of a guest's updates. */
 import { z } from 'zod';
 import { adviceSchema } from './turn-facts.ts';
+import { richTextSchema } from '../text/command-ranges.ts';
 
 /**
  * - `unchecked`: a turn has made or used it, and it has not been looked up since.
@@ -29,7 +30,7 @@ export const guestCopySchema = z.object({
   isObsolete: z.literal(true).optional(),
   /** True if its own turn has left the guest healthy, so that not even `snapshot: keep` spares it. */
   isReleased: z.literal(true).optional(),
-  problem: z.object({ summary: z.string(), nextStep: z.string() }).optional(),
+  problem: z.object({ summary: z.string(), nextStep: richTextSchema }).optional(),
 });
 
 export type GuestCopy = Readonly<z.infer<typeof guestCopySchema>>;

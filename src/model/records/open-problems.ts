@@ -1,11 +1,12 @@
 /** Derives the list of open problems that `status`, the web UI, the metrics and the messages all show. */
 import { omitUndefined } from '../omit-undefined.ts';
 import { listUnpassedTurns, problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
-import { formatAdviceLine, parseAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
+import { formatAdviceLine, toAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
 import { pluralize } from '../text/format.ts';
 import { describeCopy, type GuestCopy } from './guest-copy.ts';
 import { listHeldCopies } from './held-copies.ts';
 import type { Fault, UnverifiedTurn } from './turn-facts.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export interface MachineProblem {
   readonly machine: string;
@@ -16,7 +17,7 @@ export interface MachineProblem {
   readonly evidence?: string;
   readonly steps: readonly AdviceStep[];
   /** The steps as one line, for JSON. */
-  readonly remedy?: string;
+  readonly remedy?: RichText;
   /** True for the possible damage of a failed upgrade, until somebody has inspected the machine. */
   readonly isUnconfirmed?: true;
   /** True if the damage is no more than dpkg's unfinished work. */
@@ -40,8 +41,8 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   copy: 'copy not deleted',
 };
 
-export function formatDoubtAdvice(target: string): string {
-  return `check that it works; to accept it as it is: proxroll updates ${target} --accept`;
+export function formatDoubtAdvice(target: string): RichText {
+  return rich`check that it works; to accept it as it is: ${cmd`proxroll updates ${target} --accept`}`;
 }
 
 /** The most serious kind comes first, and within a kind the oldest problem. */
@@ -75,7 +76,7 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
       return repositoryFault === undefined ? [] : [repositoryFault];
     case 'copy':
       return copies.flatMap(({ problem, atMs, problemSinceMs: sinceMs = atMs }) =>
-        problem === undefined ? [] : { cause: problem.summary, advice: parseAdviceSteps(problem.nextStep), sinceMs },
+        problem === undefined ? [] : { cause: problem.summary, advice: toAdviceSteps(problem.nextStep), sinceMs },
       );
     default:
       return worsening?.holdsKernel === (kind === 'worse') ? [worsening] : [];

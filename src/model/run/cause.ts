@@ -1,5 +1,6 @@
 /** A cause says why a machine's work is incomplete. The turn, skip or problem that holds it names the machine. */
 import type { PauseCode } from './pause.ts';
+import { rich, type RichText } from '../text/rich-text.ts';
 
 /** A failed step has the code of its pause. A `remark` only adds a fact, or comes from a release that stored no codes. */
 export type CauseCode =
@@ -24,7 +25,7 @@ export interface Cause {
   readonly headline: string;
   readonly evidence?: string;
   /** The only field that holds commands. It never quotes a machine. */
-  readonly advice?: string;
+  readonly advice?: RichText;
   /** The snapshot or backup that this is about. */
   readonly copy?: string;
   /** What must be true before the advice is followed. */
@@ -44,15 +45,15 @@ export function formatCauseWithoutAdvice({ headline, evidence, preconditions = [
 }
 
 /** Going back to a copy is an option and not the next step, so that advice has no label. */
-export function formatCause(cause: Cause): string {
+export function formatCause(cause: Cause): RichText {
   const { headline, advice, copy } = cause;
   if (advice === undefined) return formatCauseWithoutAdvice(cause);
-  return headline === '' ? advice : `${formatCauseWithoutAdvice(cause)}; ${copy === undefined ? 'next: ' : ''}${advice}`;
+  return headline === '' ? advice : rich`${formatCauseWithoutAdvice(cause)}; ${copy === undefined ? 'next: ' : ''}${advice}`;
 }
 
 /** The notes of a turn. `left` is `causes` as text, line by line. `causes` is missing if all lines are remarks. */
 export interface TurnNotes {
-  readonly left: readonly string[];
+  readonly left: readonly RichText[];
   readonly causes?: readonly Cause[];
 }
 
@@ -62,5 +63,5 @@ export function toNoteFields(causes: readonly Cause[]): TurnNotes {
 }
 
 export function listCauses({ left, causes }: TurnNotes): readonly Cause[] {
-  return causes ?? left.map(toRemark);
+  return causes ?? left.map(String).map(toRemark);
 }

@@ -25,6 +25,7 @@ import type { CompletedListRefresh } from './list-refresh.ts';
 import type { CopyCheck } from '../records/guest-copy.ts';
 import type { NodeLimit } from './node-limit.ts';
 import { listCauses, type Cause, type TurnNotes } from './cause.ts';
+import type { RichText } from '../text/rich-text.ts';
 
 export type RunEvent =
   | {
@@ -259,7 +260,7 @@ export type RunEvent =
       readonly stage?: string;
       readonly packages: number;
       readonly rebooted: boolean;
-      readonly left: readonly string[];
+      readonly left: readonly RichText[];
       /** The lines of `left` as data. Use `listCauses` to read them. */
       readonly causes?: readonly Cause[];
       /** True if the machine's `update` command exited with code 0. The exit code does not show whether the command changed anything. */
@@ -298,7 +299,7 @@ export type RunEvent =
       readonly type: 'warned';
       readonly subject: string;
       readonly headline: string;
-      readonly advice: string;
+      readonly advice: RichText;
       /** The reason why a guest stays on its current node. */
       readonly stays?: string;
       /** What the administrator must do before starting that guest. It becomes part of the guest's temporary change. */
@@ -338,7 +339,7 @@ export type RunEvent =
   | {
       readonly type: 'run.finished';
       readonly patched: readonly string[];
-      readonly left: readonly string[];
+      readonly left: readonly RichText[];
       readonly after?: PostRunGuestCheck;
       readonly unhealthy?: readonly HealthProblem[];
       readonly cves?: readonly MachineCveResult[];
@@ -349,7 +350,7 @@ export type RunEvent =
    */
   | {
       readonly type: 'run.abandoned';
-      readonly outstanding: readonly string[];
+      readonly outstanding: readonly RichText[];
       readonly unfinished?: readonly UnfinishedMachine[];
       readonly unhealthy?: readonly HealthProblem[];
       readonly by?: string;
@@ -448,7 +449,7 @@ export interface JournalEntry {
 }
 
 /** Lists the work that is still outstanding after the run has finished with a machine. The list is empty if the machine was up to date. */
-export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
+export function listRemainingMachineWork({ upToDate, left }: Pick<RunEventPayload<'node.done'>, 'upToDate' | 'left'>): readonly RichText[] {
   return upToDate === true ? [] : left;
 }
 

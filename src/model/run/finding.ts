@@ -1,5 +1,6 @@
 /** A finding is the result of a check. All findings are collected first, so that the user sees every problem at once. */
 import type { FindingKey } from './acceptance.ts';
+import { joinText, rich, type RichText } from '../text/rich-text.ts';
 
 /** A finding with the severity `blocker` or `unknown` prevents a run from starting or continuing. A `warning` is only reported. */
 export type FindingSeverity = 'blocker' | 'unknown' | 'warning' | 'info';
@@ -13,7 +14,7 @@ export interface Finding {
   readonly headline: string;
   readonly evidence: string;
   /** What the user should do next. It is empty only for `info` findings. */
-  readonly advice: string;
+  readonly advice: RichText;
   /** The possible fixes as a structured list, simplest first. The list is present only if at least one fix is a configuration change. */
   readonly fixes?: readonly SuggestedFix[];
   /** The titles of the affected guests, such as `vm 101 (web)`, if the finding covers several. */
@@ -36,13 +37,13 @@ export function isBlockingFinding(finding: Finding): boolean {
 export interface ProblemCodeExplanation {
   readonly means: string;
   /** How to fix the problem. The text is empty if no action is needed. */
-  readonly fix: string;
+  readonly fix: RichText;
   /** Further details, such as thresholds and exceptions. */
   readonly more?: string;
 }
 
 export interface SuggestedFix {
-  readonly how: string;
+  readonly how: RichText;
   /** The lines to add to the configuration file. Each line can be appended to the file, whatever the file already contains. */
   readonly lines?: readonly string[];
   /** True if this fix means that the affected guests are down while their node reboots. */
@@ -54,6 +55,9 @@ export interface SuggestedFix {
 /** A finding offers the best fix and at most two others. `proxroll explain` has the rest. */
 export const maxSuggestedFixes = 3;
 
-export function formatSuggestedFixes(fixes: readonly SuggestedFix[]): string {
-  return fixes.map(({ how, lines = [] }) => `${how}${lines.length === 0 ? '' : ` (${lines.join('; ')})`}`).join(', or ');
+export function formatSuggestedFixes(fixes: readonly SuggestedFix[]): RichText {
+  return joinText(
+    fixes.map(({ how, lines = [] }) => rich`${how}${lines.length === 0 ? '' : ` (${lines.join('; ')})`}`),
+    ', or ',
+  );
 }

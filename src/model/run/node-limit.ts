@@ -2,6 +2,7 @@
 import type { FailedDrain } from '../records/failed-drain.ts';
 import { formatList } from '../text/format.ts';
 import type { Finding } from './finding.ts';
+import type { RichText } from '../text/rich-text.ts';
 
 export interface NodeLimit {
   readonly nodes: readonly string[];
@@ -13,7 +14,7 @@ export interface NodeLimit {
   readonly skips: 'reboot' | 'node' | 'all';
   readonly headline: string;
   readonly evidence: string;
-  readonly advice: string;
+  readonly advice: RichText;
   /** The checks that have found the obstacle. It is missing if only a step has shown it. */
   readonly checks?: readonly string[];
   /** True if the node waits for a regular start, because the obstacle is part of the set-up, or a retry would interrupt other guests. */

@@ -6,6 +6,7 @@
 import type { ClusterLockHolder } from '../cluster/cluster-state.ts';
 import type { AcceptableFinding } from './acceptance.ts';
 import type { TemporaryChange } from './temporary-change.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export interface OrphanedDrain {
   /** The drained node. */
@@ -45,8 +46,8 @@ export function describeLostJournal({ run, journal }: OrphanedDrain): string {
   return `the journal of run ${run} ${journalProblems[journal]}`;
 }
 
-export function formatOrphanedDrainAdvice(node: string): string {
-  return `when the work on ${node} is done: proxroll undrain ${node}; to release it even if it is off: proxroll cancel`;
+export function formatOrphanedDrainAdvice(node: string): RichText {
+  return rich`when the work on ${node} is done: ${cmd`proxroll undrain ${node}`}; to release it even if it is off: ${cmd`proxroll cancel`}`;
 }
 
 /** Returns what the administrator must accept before `undrain` may release the node, because the node cannot be verified. */

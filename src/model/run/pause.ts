@@ -1,5 +1,6 @@
 /** Defines why a run can pause. A paused run stops at a safe point until an administrator decides how to continue. */
 import type { AcceptableFinding } from './acceptance.ts';
+import { cmd, isRichText, type RichText } from '../text/rich-text.ts';
 
 interface PauseTraits {
   /** True if the problem was detected before an upgrade or reboot started. */
@@ -79,7 +80,7 @@ export function describePauseWaitCondition(code: PauseCode): 'you' | 'the next w
 export interface PauseReason {
   readonly headline: string;
   readonly evidence: string;
-  readonly advice: string;
+  readonly advice: RichText;
   /** The kernel errors that caused the pause. If the user resumes the run, these errors are treated as accepted. */
   readonly kernelErrors?: readonly string[];
   /**
@@ -113,9 +114,9 @@ export interface Postponement extends Pick<PauseReason, 'headline' | 'evidence' 
  * different command if the run skips the machine and continues.
  */
 export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
-  readonly advice: string | ((retryCommand: string) => string);
+  readonly advice: RichText | ((retryCommand: RichText) => RichText);
   /** The advice without the closing instruction to resume. It is used when the advice of another pause follows. */
-  readonly remedy?: string;
+  readonly remedy?: RichText;
   /** The VMIDs of the guests that did not start on a patched node or migrate to it. Unlike `guestsDown`, a resume accepts nothing for them. */
   readonly failedGuests?: readonly number[];
   /** The node on which `failedGuests` have failed, if that is not the node whose turn it is. */
@@ -124,9 +125,9 @@ export interface PauseReasonTemplate extends Omit<PauseReason, 'advice'> {
 
 export function toPauseReason(
   { remedy: _remedy, failedGuests: _failedGuests, failedOn: _failedOn, ...draft }: PauseReasonTemplate,
-  retryCommand: string,
+  retryCommand: RichText,
 ): PauseReason {
-  return { ...draft, advice: typeof draft.advice === 'string' ? draft.advice : draft.advice(retryCommand) };
+  return { ...draft, advice: isRichText(draft.advice) ? draft.advice : draft.advice(retryCommand) };
 }
 
 export class PauseError extends Error {
@@ -137,7 +138,7 @@ export class PauseError extends Error {
     readonly draft: PauseReasonTemplate,
     options?: { readonly cause?: unknown },
   ) {
-    const reason = toPauseReason(draft, 'proxroll resume');
+    const reason = toPauseReason(draft, cmd`proxroll resume`);
     super(`${reason.headline}: ${reason.evidence}. Next: ${reason.advice}`, options);
     this.reason = reason;
   }

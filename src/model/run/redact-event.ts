@@ -2,6 +2,7 @@
 import { toPublicArgv } from '../secrets/public-form.ts';
 import { redactDeep } from '../text/redact.ts';
 import type { RunEvent } from './event.ts';
+import { isRichText } from '../text/rich-text.ts';
 
 /** The fields that can quote another program. All others stay as they are, because a short password may be a part of a name or an id. */
 export const proseFields: ReadonlySet<string> = new Set([
@@ -38,8 +39,8 @@ function maskHookCommands(event: RunEvent): RunEvent {
 
 function redactProseFields(value: unknown, redact: (text: string) => string): unknown {
   if (Array.isArray(value)) return value.map((item: unknown) => redactProseFields(item, redact));
-  if (typeof value !== 'object' || value === null) return value;
-  const isText = (item: unknown): boolean => typeof item === 'string' || (Array.isArray(item) && item.every(isText));
+  if (typeof value !== 'object' || value === null || isRichText(value)) return value;
+  const isText = (item: unknown): boolean => isRichText(item) || (Array.isArray(item) && item.every(isText));
   return Object.fromEntries(
     Object.entries(value).map(([name, item]) => [
       name,

@@ -1,6 +1,7 @@
 /** Defines what `proxroll rollback` takes back on one node. The rollback of a guest to its snapshot is another matter. */
 import type { NodeHealthBaseline, RejectedVersion } from '../plan/step.ts';
 import type { TemporaryChange, TemporaryGuestChange } from './temporary-change.ts';
+import { cmd, type RichText } from '../text/rich-text.ts';
 
 /** What the operator has typed. */
 export interface RollbackRequest {
@@ -52,8 +53,8 @@ export function listInheritedGuests(rollback: Rollback | undefined): readonly Te
   return (rollback?.inherited ?? []).flatMap((change) => ('vmid' in change ? [change] : []));
 }
 
-export function formatRollbackCommand(request: RollbackRequest): string {
-  return `proxroll ${formatRollbackArguments(request)}`;
+export function formatRollbackCommand(request: RollbackRequest): RichText {
+  return cmd`proxroll ${formatRollbackArguments(request)}`;
 }
 
 export function formatRollbackArguments({ node, package: name }: RollbackRequest): `rollback ${string}` {

@@ -10,6 +10,7 @@ import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
 import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from '../hooks/hook.ts';
 import type { DesiredSilence } from './silence.ts';
+import { cmd, joinText, rich, type RichText } from '../text/rich-text.ts';
 
 interface NodeChangeBase<K extends string> {
   readonly kind: K;
@@ -56,7 +57,7 @@ export type TemporaryChange =
    * `hasEnded` means that the maintenance has ended, although the run still needs it or has not verified its end. Somebody else has ended
    * it, unless `isWithdrawn` says that the run has withdrawn its own request.
    */
-  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: string; readonly hasEnded?: true; readonly isWithdrawn?: true })
+  | (NodeChangeBase<'ha-maintenance'> & { readonly precondition?: RichText; readonly hasEnded?: true; readonly isWithdrawn?: true })
   /** A systemd drop-in keeps the node's HA service from starting while the node is in HA maintenance. */
   | NodeChangeBase<'lrm-blocked'>
   /** The flag is set for the node's CRUSH bucket, or for `osds` if no bucket with the node's name holds them. */
@@ -205,15 +206,15 @@ export function listRemovedDisks({
 export function formatRollbackCompletion(
   { guest, vmid, home, missingDisks = [], missingImages = [] }: StoppedGuestChange,
   snapshot: string,
-): string {
+): RichText {
   const tool = getGuestCliTool(guest);
   const creations = missingDisks
     .map((disk) => getThinSnapshotVolume(disk, snapshot))
-    .map(({ name, snapshotPath }) => `lvcreate -kn -n ${name} -s ${snapshotPath}`);
+    .map(({ name, snapshotPath }) => cmd`lvcreate -kn -n ${name} -s ${snapshotPath}`);
   const imageCreations = missingImages.flatMap((image) => listChainImageCreations(image, vmid, snapshot));
   // The lock stays if a disk cannot be created, and keeps the rollback from removing another one.
-  const preparation = [...creations, ...imageCreations, `${tool} unlock ${vmid}`].join(' && ');
-  return `on ${home}: ${preparation}; ${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`;
+  const preparation = joinText([...creations, ...imageCreations, cmd`${tool} unlock ${vmid}`], ' && ');
+  return rich`on ${home}: ${preparation}; ${cmd`${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`}`;
 }
 
 interface ChangeFormatters<L> {
@@ -221,55 +222,57 @@ interface ChangeFormatters<L> {
   readonly name: (change: L) => string;
   readonly text: (change: L) => string;
   /** Returns the command that reverts the change manually. */
-  readonly byHand: (change: L, run?: HookRun) => string;
+  readonly byHand: (change: L, run?: HookRun) => RichText;
 }
 
 const getServiceId = ({ guest, vmid }: TemporaryGuestChange) => getHaServiceId({ kind: guest, vmid });
-const formatStartCommand = (change: TemporaryGuestChange) => `on ${change.home}: ${getGuestCliTool(change.guest)} start ${change.vmid}`;
+const formatStartCommand = (change: TemporaryGuestChange) =>
+  rich`on ${change.home}: ${cmd`${getGuestCliTool(change.guest)} start ${change.vmid}`}`;
 
 /** The texts for each kind of change. The keys are also used as label values in the Prometheus metrics. */
 const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatters<Extract<TemporaryChange, { kind: K }>> } = {
   'ha-maintenance': {
     name: ({ node }) => `${node} maintenance`,
     text: ({ node }) => `${node} is in HA maintenance`,
-    byHand: ({ node }) => `ha-manager crm-command node-maintenance disable ${node}`,
+    byHand: ({ node }) => cmd`ha-manager crm-command node-maintenance disable ${node}`,
   },
   'lrm-blocked': {
     name: ({ node }) => `${lrmUnit} blocked on ${node}`,
     text: ({ node }) => `${lrmUnit} is kept from starting on ${node}, so that HA moves no guest there`,
     byHand: ({ node }) =>
-      `on ${node}, once its HA maintenance has ended: rm -f ${lrmDropInPath}; systemctl daemon-reload; systemctl start ${lrmUnit}`,
+      rich`on ${node}, once its HA maintenance has ended: ${cmd`rm -f ${lrmDropInPath}`}; ${cmd`systemctl daemon-reload`}; ${cmd`systemctl start ${lrmUnit}`}`,
   },
   noout: {
     name: ({ node }) => `${node} noout`,
     text: ({ node }) => `Ceph noout is set for ${node}`,
-    byHand: (change) => `ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`,
+    byHand: (change) => cmd`ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`,
   },
   'osds-stopped': {
     name: ({ node }) => `OSDs stopped on ${node}`,
     text: ({ node }) => `the Ceph OSDs of ${node} are stopped for its reboot`,
-    byHand: ({ node, osds }) => `on ${node}: systemctl start ${osds.map((id) => `ceph-osd@${id}`).join(' ')}`,
+    byHand: ({ node, osds }) => rich`on ${node}: ${cmd`systemctl start ${osds.map((id) => `ceph-osd@${id}`).join(' ')}`}`,
   },
   proxlb: {
     name: ({ node }) => `${node} ProxLB`,
     text: ({ node }) => `ProxLB is stopped on ${node}`,
-    byHand: ({ node }) => `on ${node}: systemctl start proxlb.service`,
+    byHand: ({ node }) => rich`on ${node}: ${cmd`systemctl start proxlb.service`}`,
   },
   rebalance: {
     name: () => 'HA rebalancing',
     text: ({ crs }) => `automatic HA rebalancing is disabled (the datacenter option crs was ${crs})`,
-    byHand: ({ crs }) => `pvesh set /cluster/options --crs ${crs}`,
+    byHand: ({ crs }) => cmd`pvesh set /cluster/options --crs ${crs}`,
   },
   'kernel-trial': {
     name: ({ node }) => `default kernel of ${node}`,
     text: ({ node, before, kernel }) => `${node} boots kernel ${before} by default, although ${kernel} is newer`,
-    byHand: ({ node, by }) => `on ${node}: proxmox-boot-tool kernel unpin${by === 'systemd-boot' ? '; proxmox-boot-tool refresh' : ''}`,
+    byHand: ({ node, by }) =>
+      rich`on ${node}: ${cmd`proxmox-boot-tool kernel unpin`}${by === 'systemd-boot' ? rich`; ${cmd`proxmox-boot-tool refresh`}` : ''}`,
   },
   guard: {
     name: ({ node }) => `reboot alert on ${node}`,
     text: ({ node, awaited }) => `a timer on ${node} will send an alert if ${awaited} does not come back from its reboot`,
     byHand: ({ node, unit, hasMessages }) =>
-      `on ${node}: systemctl stop ${unit}.timer${hasMessages === true ? `; rm -f /run/${unit}` : ''}`,
+      rich`on ${node}: ${cmd`systemctl stop ${unit}.timer`}${hasMessages === true ? rich`; ${cmd`rm -f /run/${unit}`}` : ''}`,
   },
   'guest-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
@@ -279,8 +282,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
         : `${title} has not been moved back to ${home}; it was asked to shut down on ${to}, and may still do so`,
     byHand: ({ guest, vmid, home, to, askedAtMs }) =>
       askedAtMs === undefined
-        ? `on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home} ${guest === 'lxc' ? '--restart 1' : '--online 1'}`
-        : `once the guest has shut down, on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home}; on ${home}: ${getGuestCliTool(guest)} start ${vmid}`,
+        ? rich`on ${to}: ${cmd`${getGuestCliTool(guest)} migrate ${vmid} ${home} ${guest === 'lxc' ? '--restart 1' : '--online 1'}`}`
+        : rich`once the guest has shut down, on ${to}: ${cmd`${getGuestCliTool(guest)} migrate ${vmid} ${home}`}; on ${home}: ${cmd`${getGuestCliTool(guest)} start ${vmid}`}`,
   },
   'guest-stopped': {
     name: ({ title, home, rollbackTo }) => `${title} ${rollbackTo === undefined ? 'stopped' : 'in a rollback'} on ${home}`,
@@ -294,7 +297,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     },
     byHand: ({ on, ...change }) => {
       if (change.rollbackTo !== undefined) return formatRollbackCompletion(change, change.rollbackTo);
-      return `${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
+      return rich`${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
     },
   },
   'guest-left': {
@@ -308,12 +311,12 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
       keepsRunning === true
         ? `${title} was left running on ${home}, and the HA manager ignores it`
         : `${title} is stopped on ${home}, and the HA manager will not start it`,
-    byHand: (change) => `ha-manager set ${getServiceId(change)} --state ${change.requested}`,
+    byHand: (change) => cmd`ha-manager set ${getServiceId(change)} --state ${change.requested}`,
   },
   'ha-ignored': {
     name: ({ node }) => `${node} ignored by HA`,
     text: ({ node }) => `${node} was taken out of HA`,
-    byHand: ({ sid, requested = 'started' }) => `ha-manager set ${sid} --state ${requested}`,
+    byHand: ({ sid, requested = 'started' }) => cmd`ha-manager set ${sid} --state ${requested}`,
   },
   closed: {
     name: ({ node, offlineServices }) => `${offlineServices.join(', ')} of ${node}`,
@@ -323,7 +326,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   hook: {
     name: ({ call }) => `hook ${call.hook} for ${call.subject.title}`,
     text: ({ call }) => `${formatHookTitle(call)} is due`,
-    byHand: ({ node, call }, run) => `on ${node}: ${formatHookCommandLine({ outcome: 'failed', ...call }, run)}`,
+    byHand: ({ node, call }, run) => rich`on ${node}: ${formatHookCommandLine({ outcome: 'failed', ...call }, run)}`,
   },
   silence: {
     name: ({ subject }) => `silence for ${subject}`,
@@ -333,7 +336,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
     text: ({ title, home }) => `${title} was moved away from ${home} by the HA manager`,
-    byHand: (change) => `ha-manager crm-command migrate ${getServiceId(change)} ${change.home}`,
+    byHand: (change) => cmd`ha-manager crm-command migrate ${getServiceId(change)} ${change.home}`,
   },
 };
 
@@ -359,12 +362,12 @@ export function describeTemporaryChange(change: TemporaryChange): string {
   return getFormatters(change).text(change);
 }
 
-export function formatRevertCommand(change: TemporaryChange, run?: HookRun): string {
+export function formatRevertCommand(change: TemporaryChange, run?: HookRun): RichText {
   const precondition = 'precondition' in change ? change.precondition : undefined;
-  return `${precondition === undefined ? '' : `first ${precondition}; only then: `}${getFormatters(change).byHand(change, run)}`;
+  return rich`${precondition === undefined ? '' : rich`first ${precondition}; only then: `}${getFormatters(change).byHand(change, run)}`;
 }
 
 /** Describes the change together with the command that reverts it manually. */
-export function formatUnrevertedChange(change: TemporaryChange): string {
-  return `${describeTemporaryChange(change)} (undo it with: ${formatRevertCommand(change)})`;
+export function formatUnrevertedChange(change: TemporaryChange): RichText {
+  return rich`${describeTemporaryChange(change)} (undo it with: ${formatRevertCommand(change)})`;
 }

@@ -4,6 +4,7 @@ import type { ApprovalRecord } from '../run/audit.ts';
 import type { Finding } from '../run/finding.ts';
 import type { RunOutcome } from '../run/outcome.ts';
 import type { Postponement } from '../run/pause.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 export interface ScheduleStatus {
   readonly name: string;
@@ -54,7 +55,7 @@ export interface LastScheduleRun {
 export interface UnpatchedMachine {
   readonly subject: string;
   readonly why: string;
-  readonly remedy?: string;
+  readonly remedy?: RichText;
   /** False if the cause is an ordinary one, such as a hold or a stopped guest. */
   readonly preventsSuccess: boolean;
   /** True if a later run or refresh has ended the problem. */
@@ -105,9 +106,9 @@ export function describeHoldingRun({ run, schedule, drainedNode }: HoldingRun): 
   return schedule === undefined ? `the paused run ${run}` : `the paused run of schedule ${schedule}`;
 }
 
-export function getHoldUpAdvice({ waitsFor, drainedNode = '' }: HoldingRun): string {
-  if (waitsFor === 'undrain') return `when the work is done: proxroll undrain ${drainedNode}`;
-  return `${waitsFor === 'window' ? 'to finish it now: proxroll resume --now' : 'to continue it: proxroll resume'}; to end it: proxroll cancel`;
+export function getHoldUpAdvice({ waitsFor, drainedNode = '' }: HoldingRun): RichText {
+  if (waitsFor === 'undrain') return rich`when the work is done: ${cmd`proxroll undrain ${drainedNode}`}`;
+  return rich`${waitsFor === 'window' ? rich`to finish it now: ${cmd`proxroll resume --now`}` : rich`to continue it: ${cmd`proxroll resume`}`}; to end it: ${cmd`proxroll cancel`}`;
 }
 
 /** Returns a phrase such as `schedules nightly and monthly`. */

@@ -1,5 +1,6 @@
 /** Describes storage that keeps several copies of its data, or several paths to it, without Ceph or ZFS. */
 import type { QueryResult } from '../query-result.ts';
+import { cmd } from '../text/rich-text.ts';
 
 export const redundancySystems = ['drbd', 'multipath', 'glusterfs', 'nvme'] as const;
 export type RedundancySystem = (typeof redundancySystems)[number];
@@ -8,10 +9,10 @@ export const redundancySystemTitles = { drbd: 'DRBD', multipath: 'multipath', gl
 
 /** The commands with which an administrator inspects each system. */
 export const redundancyStatusCommands = {
-  drbd: 'drbdsetup status',
-  multipath: 'multipath -ll',
-  glusterfs: 'gluster volume heal VOLUME info summary',
-  nvme: 'nvme list-subsys',
+  drbd: cmd`drbdsetup status`,
+  multipath: cmd`multipath -ll`,
+  glusterfs: cmd`gluster volume heal VOLUME info summary`,
+  nvme: cmd`nvme list-subsys`,
 } as const;
 
 /** The state of one storage system that is in use on a node, as that node sees it. */

@@ -2,6 +2,7 @@
 import type { QueryResult } from '../query-result.ts';
 import { mib } from '../text/format.ts';
 import { posixQuote } from '../text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 /** The usage of an LVM thin pool. */
 export interface ThinPoolUsage {
@@ -26,14 +27,16 @@ const maxMetadataPercent = 90;
 export function findThinPoolProblem(
   { name, metadataPercent, health }: ThinPoolUsage,
   { node, storage }: Pick<ThinPoolFacts, 'node' | 'storage'>,
-): { readonly why: string; readonly remedy: string } | undefined {
+): { readonly why: string; readonly remedy: RichText } | undefined {
   const pool = `thin pool ${name} (storage ${storage} on ${node})`;
   if (metadataPercent >= maxMetadataPercent)
     return {
       why: `the metadata of ${pool} is ${Math.floor(metadataPercent)} % full`,
-      remedy: `on ${node}: lvextend --poolmetadatasize +1G ${posixQuote(name)}`,
+      remedy: rich`on ${node}: ${cmd`lvextend --poolmetadatasize +1G ${posixQuote(name)}`}`,
     };
-  return health === '' ? undefined : { why: `LVM reports ${pool} as ${health}`, remedy: `repair the pool on ${node}; see man lvmthin` };
+  return health === ''
+    ? undefined
+    : { why: `LVM reports ${pool} as ${health}`, remedy: rich`repair the pool on ${node}; see ${cmd`man lvmthin`}` };
 }
 
 /** What decides, beside its usage, whether LVM creates a volume in a thin pool. */
@@ -55,7 +58,7 @@ export function findThinThresholdExcess(
   { sizeBytes, metadataBytes, thresholdPercent }: ThinPoolLimits,
   { node, storage }: Pick<ThinPoolFacts, 'node' | 'storage'>,
   marginBytes: number,
-): { readonly why: string; readonly remedy: string } | undefined {
+): { readonly why: string; readonly remedy: RichText } | undefined {
   const pool = `thin pool ${name} (storage ${storage} on ${node})`;
   // The text has no usage, so that it stays the same from one plan to the next.
   if (thresholdPercent < 100 && sizeBytes - freeBytes + marginBytes > (sizeBytes * thresholdPercent) / 100)
@@ -68,7 +71,7 @@ export function findThinThresholdExcess(
   if (metadataPercent < maxPercent && metadataPercent <= thresholdPercent) return undefined;
   return {
     why: `the metadata of ${pool} is too full for LVM to create a volume`,
-    remedy: `on ${node}: lvextend --poolmetadatasize +1G ${posixQuote(name)}`,
+    remedy: rich`on ${node}: ${cmd`lvextend --poolmetadatasize +1G ${posixQuote(name)}`}`,
   };
 }
 

@@ -1,5 +1,6 @@
 /** Advice is a list of steps, with the best one first. Each view renders them in its own layout. */
 import { splitAdvice } from './advice-parts.ts';
+import { cmd, joinText, type RichText } from './rich-text.ts';
 
 export interface AdviceStep {
   /** It is empty if the command needs no introduction. */
@@ -7,8 +8,7 @@ export interface AdviceStep {
   readonly command?: string | undefined;
 }
 
-/** Converts advice that a journal has stored as one line. */
-export function parseAdviceSteps(advice: string): readonly AdviceStep[] {
+export function toAdviceSteps(advice: RichText): readonly AdviceStep[] {
   return splitAdvice(advice).flatMap(({ kind, text }, index, parts): AdviceStep[] => {
     const [previous, next] = [parts[index - 1], parts[index + 1]];
     if (kind === 'command') return [{ text: previous?.kind === 'prose' ? previous.text.replace(/:$/, '') : '', command: text }];
@@ -16,6 +16,14 @@ export function parseAdviceSteps(advice: string): readonly AdviceStep[] {
   });
 }
 
-export function formatAdviceLine(steps: readonly AdviceStep[]): string {
-  return steps.map(({ text, command = '' }) => [text, command].filter((part) => part !== '').join(': ')).join('; ');
+export function formatAdviceLine(steps: readonly AdviceStep[]): RichText {
+  return joinText(
+    steps.map(({ text, command = '' }) =>
+      joinText(
+        [text, cmd`${command}`].filter((part) => part !== ''),
+        ': ',
+      ),
+    ),
+    '; ',
+  );
 }

@@ -1,4 +1,5 @@
 /** Removes secrets from logs, reports and notifications. */
+import { isRichText, replaceInText } from './rich-text.ts';
 
 export const secretPlaceholder = '[secret]';
 
@@ -98,7 +99,7 @@ export class GrowingRedactor {
 /** Applies `redact` to every string in plain data. */
 export function redactDeep<T>(value: T, redact: (text: string) => string): T;
 export function redactDeep(value: unknown, redact: (text: string) => string): unknown {
-  if (typeof value === 'string') return redact(value);
+  if (isRichText(value)) return replaceInText(value, redact);
   if (Array.isArray(value)) return value.map((item: unknown) => redactDeep(item, redact));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, redactDeep<unknown>(item, redact)]));

@@ -2,6 +2,7 @@
  * Validates and sanitizes text from other machines, so that it cannot become a command-line option, a forged log line or a terminal escape
  * sequence.
  */
+import { fromTextParts, type RichText } from './rich-text.ts';
 
 /**
  * Accepts Debian package names with an optional architecture, and rpm and apk names, which may also contain capitals, `_` and a leading
@@ -40,7 +41,17 @@ const binaryDataPattern = /\ufffd(?:[^\ufffd]{0,10}\ufffd){15,}[^\s\ufffd]{0,10}
  */
 export function toSingleLine(text: string, maxLength = Number.POSITIVE_INFINITY): string {
   if (text.length > maxLength) return `${toSingleLine(text.slice(0, maxLength - 1))}…`;
-  return stripControlCharacters(text).replace(binaryDataPattern, '(no text)').trim();
+  return removeUnprintable(text).trim();
+}
+
+/** Does the same for a text with commands, and keeps their marks. */
+export function toSingleLineText(text: RichText): RichText {
+  if (typeof text === 'string') return toSingleLine(text);
+  return fromTextParts(text.parts.map((part) => ({ ...part, text: removeUnprintable(part.text) })));
+}
+
+function removeUnprintable(text: string): string {
+  return stripControlCharacters(text).replace(binaryDataPattern, '(no text)');
 }
 
 /** The maximum length of an error reason that quotes a machine's output. The reason is copied into every plan, journal and e-mail. */

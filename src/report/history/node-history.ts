@@ -12,6 +12,7 @@ import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { getInstalledPackages, listRebootedMachines } from '../../engine/turns/machine-changes.ts';
 import { readTurn } from '../../engine/turns/turn-state.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /** Records what one run changed on one node. */
 export interface NodePatchRecord {
@@ -26,7 +27,7 @@ export interface NodePatchRecord {
   readonly pveVersionBefore?: string;
   /** How long the run worked on the node. It is missing if the run did not finish with the node. */
   readonly tookMs?: number;
-  readonly left: readonly string[];
+  readonly left: readonly RichText[];
 }
 
 /** Lists the changes to a node, newest first. Runs that did not change it are omitted. */

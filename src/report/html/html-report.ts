@@ -26,8 +26,9 @@ import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { renderCollapsibleHtml, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';
 import { renderRunTimelineHtml } from './timeline.ts';
-import { renderAdvice, renderAdviceParts, renderLabelledAdvice } from './advice.ts';
-import { splitAdvice, splitLabelledAdvice } from '../../model/text/advice-parts.ts';
+import { renderAdvice, renderAdviceParts } from './advice.ts';
+import { splitAdvice } from '../../model/text/advice-parts.ts';
+import { isRichText } from '../../model/text/rich-text.ts';
 
 /** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
@@ -139,10 +140,10 @@ function renderReportTable({ caption, columns, rows, summary, isFolded, footnote
 }
 
 function renderCell(cell: ReportCell, kind: ReportTable['columns'][number]['kind']): SafeHtml | string {
-  if (typeof cell === 'string') {
-    if (kind === 'long') return markup`<span class="why">${renderLabelledAdvice(cell)}</span>`;
-    const parts = (kind === 'advice' ? splitAdvice : splitLabelledAdvice)(cell);
-    return parts.some((part) => part.kind === 'command') ? markup`<span>${renderAdviceParts(parts)}</span>` : cell;
+  if (isRichText(cell)) {
+    if (kind === 'long') return markup`<span class="why">${renderAdvice(cell)}</span>`;
+    const parts = splitAdvice(cell);
+    return parts.some((part) => part.kind === 'command') ? markup`<span>${renderAdviceParts(parts)}</span>` : String(cell);
   }
   return markup`<span>${cell.map((part) => {
     if (typeof part === 'string') return markup`${part} `;

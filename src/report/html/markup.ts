@@ -1,11 +1,12 @@
 /** Builds HTML that is safe by default. Values can only be inserted through the `markup` template tag, which escapes them. */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { isRichText, type RichText } from '../../model/text/rich-text.ts';
 
 export interface SafeHtml {
   readonly source: string;
 }
 
-type Value = string | number | SafeHtml | readonly SafeHtml[];
+type Value = RichText | number | SafeHtml | readonly SafeHtml[];
 
 export const emptyHtml: SafeHtml = { source: '' };
 
@@ -15,7 +16,7 @@ export function markup(parts: TemplateStringsArray, ...values: readonly Value[])
 }
 
 function renderValue(value: Value): string {
-  if (typeof value === 'string') return escapeHtml(value);
+  if (isRichText(value)) return escapeHtml(String(value));
   if (typeof value === 'number') return String(value);
   return 'source' in value ? value.source : value.map(({ source }) => source).join('');
 }

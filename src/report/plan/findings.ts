@@ -2,9 +2,10 @@
 import { defaultConfigFile } from '../../config/source.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding, type FindingSeverity } from '../../model/run/finding.ts';
-import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
+import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatGroupedByHeading } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface TextOutputOptions {
   readonly width: number;
@@ -57,7 +58,7 @@ export function groupSimilarFindings(findings: readonly Finding[]): readonly (re
     const { check, severity, subject, headline, evidence, advice, fixes } = finding;
     const maskSubject = (text: string) => text.replaceAll(/[\w-]+/g, (word) => (word === subject ? '\0' : word));
     const key = JSON.stringify(
-      maskSubject(advice) === advice
+      maskSubject(String(advice)) === String(advice)
         ? [check, severity, maskSubject(headline), maskSubject(evidence), advice, fixes]
         : [groups.size, finding],
     );
@@ -118,12 +119,12 @@ function formatFixes(
   indent: string,
   { width, configFile = defaultConfigFile }: TextOutputOptions,
 ): readonly string[] {
-  if (fixes === undefined) return advice === '' ? [] : wrapAdvice(`${indent}fix:  `, advice, width);
+  if (fixes === undefined) return advice === '' ? [] : wrapWithIndent(`${indent}fix:  `, advice, width);
   return fixes.flatMap(({ how, lines = [] }, index) => {
     const label = index === 0 ? 'fix:  ' : '  or: ';
     const where = fixes.findIndex((fix) => fix.lines !== undefined) === index ? `; add to ${configFile}:` : ':';
     return [
-      ...wrapAdvice(`${indent}${label}`, `${how}${lines.length === 0 ? '' : where}`, width),
+      ...wrapWithIndent(`${indent}${label}`, rich`${how}${lines.length === 0 ? '' : where}`, width),
       ...(lines.length === 0 ? [] : ['', ...lines, '']),
     ];
   });
@@ -133,7 +134,7 @@ function formatFixes(
 interface SkipExplanation {
   readonly subject: string;
   readonly why: string;
-  readonly remedy: string;
+  readonly remedy: RichText;
 }
 
 /**
@@ -145,7 +146,7 @@ export function formatSkipReasons(reasons: readonly SkipExplanation[], goal: str
   if (reasons.length === 0) return `Nothing prevents ${goal}.\n`;
   const formatReason = ({ why, remedy }: SkipExplanation) => [
     ...wrapWithIndent('  ', why, width),
-    ...(remedy === '' ? [] : wrapAdvice('    fix: ', remedy, width)),
+    ...(remedy === '' ? [] : wrapWithIndent('    fix: ', remedy, width)),
   ];
   return formatGroupedByHeading(reasons, ({ subject }) => subject, formatReason, colour);
 }

@@ -11,6 +11,7 @@ import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from './findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** @param configLines - The suggested lines below `guests.patch`. */
 export function formatGuestUpdateTable(
@@ -57,8 +58,8 @@ function formatConfigSnippet(
   return ['', `To ${verb} any of the others, add the matching lines below to ${configFile}:`, '', ...parentKeys, ...lines];
 }
 
-function formatReasonWithFix(why: string, remedy = ''): string {
-  return `${why}${remedy === '' ? '' : `; next: ${remedy}`}`;
+function formatReasonWithFix(why: string, remedy: RichText = ''): RichText {
+  return rich`${why}${remedy === '' ? '' : rich`; next: ${remedy}`}`;
 }
 
 function formatPendingUpdates({ pending, security = 0, restartDue, stale }: GuestListRow): string {

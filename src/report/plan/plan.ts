@@ -1,7 +1,7 @@
 /** Formats a plan for the terminal: which machines are patched in which order, what each one gets, and which are skipped and why. */
 import { formatBytes, pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { toSingleLine, toSingleLineText } from '../../model/text/untrusted-text.ts';
 import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renames.ts';
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
@@ -29,7 +29,7 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
 import { estimateRunDurationMs } from '../estimates/estimates.ts';
 import type { TextOutputOptions } from './findings.ts';
-import { capitalizeSentence, wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
+import { capitalizeSentence, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatMachineCountsByKind, formatUpToDateMachines } from '../status/results.ts';
 import { formatGroupedByHeading } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
@@ -40,6 +40,7 @@ import { describeTargets } from '../../model/plan/targets.ts';
 import { describeRunSchedule } from '../../model/schedules/run-schedule.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -97,7 +98,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
           colourize('bold', 'not planned'),
           ...skipped.flatMap((machine) => [
             ...wrapWithIndent(`  ${padToWidth(machine.subject, nameWidth)}`, machine.why, width),
-            ...listSkipRemedies(machine).flatMap((remedy) => wrapAdvice(`  ${' '.repeat(nameWidth)}next: `, remedy, width)),
+            ...listSkipRemedies(machine).flatMap((remedy) => wrapWithIndent(`  ${' '.repeat(nameWidth)}next: `, remedy, width)),
           ]),
         ]),
     ...(upToDate === '' && !isEmptyPlan(plan)
@@ -131,8 +132,8 @@ function isRollback({ steps }: NodePlan): boolean {
 }
 
 /** Returns what gets a skipped machine patched, unless the administrator has chosen the skip or its reason says so already. */
-export function listSkipRemedies({ why, remedy = '', isExpected, hasSkippedUpdates }: SkipReason): readonly string[] {
-  return isExpected === true || hasSkippedUpdates === true || why.includes(remedy) ? [] : [remedy];
+export function listSkipRemedies({ why, remedy = '', isExpected, hasSkippedUpdates }: SkipReason): readonly RichText[] {
+  return isExpected === true || hasSkippedUpdates === true || why.includes(String(remedy)) ? [] : [remedy];
 }
 
 /**
@@ -146,7 +147,7 @@ function chooseEmptyPlanHeadline({ skippedMachines }: Plan): string {
 /** Describes in words what a run will do to one machine and its guests. */
 export interface MachinePlanDescription {
   readonly node: string;
-  readonly facts: readonly string[];
+  readonly facts: readonly RichText[];
 }
 
 /**
@@ -181,7 +182,7 @@ export function describeMachinePlan(machinePlan: MachinePlan): MachinePlanDescri
 function formatTurns(turns: readonly MachinePlanDescription[], nameWidth: number, width: number): readonly string[] {
   const rows = turns.map(({ node, facts }) => ({
     head: `  ${padToWidth(node, nameWidth)}`,
-    facts: facts.map((fact) => toSingleLine(fact)),
+    facts: facts.map((fact) => toSingleLineText(fact)),
   }));
   const flat = rows.map(({ head, facts }) => `${head}${facts.join('; ')}`.trimEnd());
   if (flat.every((line) => getDisplayWidth(line) <= width)) return flat;
@@ -207,7 +208,7 @@ function listNodeFacts(
   previous: NodePlan | undefined,
   unmovable: readonly GuestEvacuation[],
   stats: StepDurationStats,
-): readonly string[] {
+): readonly RichText[] {
   const reasons = nodePlan.rebootReasons.join('; ');
   const cephDaemons = listPlannedCephRestarts(nodePlan.steps);
   return [

@@ -13,7 +13,7 @@ import type {
 } from '../../model/run/rehearsal.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatFindings, type TextOutputOptions } from '../plan/findings.ts';
-import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
+import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatFaultInjectionResults, inconclusiveVerdict, type RehearsalTextOptions } from './single-faults.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
@@ -210,12 +210,12 @@ function formatOutcome(
       return [
         ...inRed(`A run would pause after about ${after}${end.step === undefined ? '' : ` at ${end.step}`} [${end.code}]: ${end.headline}`),
         ...wrapWithIndent('  seen: ', end.evidence, width),
-        ...wrapAdvice('  next: ', end.advice, width),
+        ...wrapWithIndent('  next: ', end.advice, width),
       ];
     case 'away':
       return [
         ...inRed(`After about ${after} the run would stop: ${end.node} is powered off and will not start on its own.`),
-        ...wrapAdvice('  next: ', `switch ${end.node} on; the run continues automatically once it has booted`, width),
+        ...wrapWithIndent('  next: ', `switch ${end.node} on; the run continues automatically once it has booted`, width),
       ];
     case 'abandoned':
       return [`The run was cancelled after ${after}.`];

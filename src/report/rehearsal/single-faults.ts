@@ -179,7 +179,7 @@ function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, 
     case 'paused': {
       const at = end.step?.split('/').at(-1);
       const where = at === undefined ? 'before the next node' : at === step ? 'there' : `at ${at}`;
-      return [`pauses ${where} [${end.code}]`, generalizeAdvice(end.advice, outcome)];
+      return [`pauses ${where} [${end.code}]`, generalizeAdvice(String(end.advice), outcome)];
     }
     case 'blocked':
       return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.advice).join('; '), outcome)];

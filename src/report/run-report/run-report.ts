@@ -37,6 +37,7 @@ import type { NamedMachineOutcome, RunOutcome } from '../../model/run/outcome.ts
 import type { RunTargets } from '../../model/plan/targets.ts';
 import { getInstalledPackages, hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
 import { readTurn } from '../../engine/turns/turn-state.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export interface RunReport extends RunAudit {
   /** The format version is incremented when the meaning of a field changes. */
@@ -136,7 +137,7 @@ export interface NodeReport extends Pick<
   /** The reason for the reboot and its timing. This field is missing if no reboot was requested. */
   readonly reboot?: { readonly why: string; readonly atMs: number; readonly awayMs?: number };
   /** The work that remains on this machine, with the reasons. */
-  readonly left: readonly string[];
+  readonly left: readonly RichText[];
   readonly planned?: PlannedNodeUpdate;
 }
 
@@ -152,7 +153,7 @@ export interface PlannedNodeUpdate {
   readonly guestsGoingDown: number;
   /** The duration that was estimated when the run began. It is missing if there was no earlier run. */
   readonly expectedMs?: number;
-  readonly note?: string;
+  readonly note?: RichText;
 }
 
 /**

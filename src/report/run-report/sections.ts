@@ -16,16 +16,17 @@ import { formatCveIds, type MachineCveResult } from '../../model/cves/run-result
 import { judgeHookResult } from '../../gates/run-control/hooks.ts';
 import { describeHookResult, formatHookTitle } from '../../model/hooks/hook.ts';
 import { omitRepeatedWarnings } from '../../engine/journal/run-state.ts';
+import { joinText, type RichText } from '../../model/text/rich-text.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
 /** The HTML report shows this text as a coloured tag, as code, or on a line of its own. */
 export interface StyledText {
-  readonly text: string;
+  readonly text: RichText;
   readonly as: ReportStatusColour | 'code' | 'line' | 'advice';
 }
 
-export type ReportCell = string | readonly (string | StyledText)[];
+export type ReportCell = RichText | readonly (string | StyledText)[];
 
 export interface ReportTable {
   readonly caption: string;
@@ -51,7 +52,7 @@ export interface ReportSection {
 
 export interface UnfinishedPatchWorkItem {
   readonly subject: string;
-  readonly why: string;
+  readonly why: RichText;
 }
 
 /** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
@@ -124,7 +125,7 @@ function buildNodesSection(report: RunReport): ReportSection {
     node.node,
     [{ text: node.result.label, as: report.outcome === 'drained' ? 'warn' : getResultTone(node) }],
     formatPlannedNodeUpdate(node),
-    [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
+    joinText([...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining], '; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
     node.tookMs === undefined ? '–' : formatDuration(node.tookMs),
   ]);
@@ -364,7 +365,7 @@ function buildHooksSection(hooks: NonNullable<RunReport['hooks']>): ReportSectio
 function buildChangesSection(report: RunReport): ReportSection {
   const { temporaryChanges } = report;
   const left = temporaryChanges.filter(({ returnedAtMs }) => returnedAtMs === undefined).length;
-  const describeOpenChange = (byHand = ''): ReportCell =>
+  const describeOpenChange = (byHand: RichText = ''): ReportCell =>
     report.outcome === 'drained'
       ? [{ text: 'in place until undrain', as: 'soft' }]
       : [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand, as: 'advice' }];

@@ -1,5 +1,5 @@
 /** Formats the report of a run as plain text for a terminal or a file. */
-import { splitLabelledAdvice } from '../../model/text/advice-parts.ts';
+import { splitAdvice } from '../../model/text/advice-parts.ts';
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
@@ -25,6 +25,7 @@ import {
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
+import { isRichText, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
   const colourize = createColourizer(colour);
@@ -70,19 +71,26 @@ function formatTotals({ totals, nodes, manualNode }: RunReport): string {
 function formatReportTable({ summary, isProse, columns, rows, footnote: below = '' }: ReportTable, width: number): readonly string[] {
   if (rows.length === 0) return [];
   const cells = rows.map((row) =>
-    row.map(toPlainText).map((text, index) => (columns[index]?.kind === 'advice' && text !== '' ? `next: ${text}` : text)),
+    row.map(toPlainText).map((text, index) => (columns[index]?.kind === 'advice' && text !== '' ? rich`next: ${text}` : text)),
   );
   const indent = summary === undefined ? '  ' : '    ';
   const lines = formatTable(
     columns,
-    cells.map((row) => ({ cells: row })),
+    cells.map((row) => ({ cells: row.map(String) })),
     width - indent.length,
   ).map((line) => `${indent}${line}`);
   const fitsWidth = lines.every((line) => getDisplayWidth(line) <= width);
-  const hasCommands = cells.flat().some((text) => splitLabelledAdvice(text).some(({ kind }) => kind === 'command'));
-  const nameWidth = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(head))));
+  const hasCommands = cells.flat().some((text) => splitAdvice(text).some(({ kind }) => kind === 'command'));
+  const nameWidth = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(String(head)))));
   const paragraphs = cells.flatMap(([head = '', ...others]) =>
-    wrapWithIndent(`${indent}${padToWidth(head, nameWidth)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
+    wrapWithIndent(
+      `${indent}${padToWidth(String(head), nameWidth)}  `,
+      joinText(
+        others.filter((text) => text !== '' && text !== '–'),
+        '; ',
+      ),
+      width,
+    ),
   );
   return [
     ...(summary === undefined ? [] : wrapWithIndent('  ', summary, width)),
@@ -91,8 +99,11 @@ function formatReportTable({ summary, isProse, columns, rows, footnote: below = 
   ];
 }
 
-function toPlainText(cell: ReportCell): string {
-  if (typeof cell === 'string') return cell;
+function toPlainText(cell: ReportCell): RichText {
+  if (isRichText(cell)) return cell;
   const isLines = cell.some((part) => typeof part !== 'string' && part.as === 'line');
-  return cell.map((part) => (typeof part === 'string' ? part : part.text)).join(isLines ? '; ' : ' ');
+  return joinText(
+    cell.map((part) => (typeof part === 'string' ? part : part.text)),
+    isLines ? '; ' : ' ',
+  );
 }

@@ -4,6 +4,7 @@ import { findLastHaTarget, type RunState } from '../../engine/journal/run-state.
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
+import { cmd, type RichText } from '../../model/text/rich-text.ts';
 
 export interface DrainStatus extends DrainedNode {
   readonly movedGuests: readonly MovedGuest[];
@@ -77,6 +78,6 @@ export function formatSuspendedRunsNotice(node: string): string {
   return `scheduled runs patch no node until ${node} is back in service`;
 }
 
-export function formatUndrainCommand(node: string): string {
-  return `proxroll undrain ${node}`;
+export function formatUndrainCommand(node: string): RichText {
+  return cmd`proxroll undrain ${node}`;
 }

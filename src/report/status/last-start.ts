@@ -3,7 +3,7 @@ import { formatDuration } from '../../model/text/format.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { groupSimilarFindings, formatFindingTitle, type TextOutputOptions } from '../plan/findings.ts';
-import { wrapAdvice, wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
+import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 
 export interface LastStartAttempt {
   /** `interrupted` means that the service ended while it was waiting, for example because the node lost power. */
@@ -23,7 +23,7 @@ export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: La
   const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [
     ...wrapWithIndent('  ', formatFindingTitle(finding), width),
     ...(finding.evidence === '' ? [] : wrapWithIndent('    seen: ', finding.evidence, width)),
-    ...(finding.advice === '' ? [] : wrapAdvice('    next: ', finding.advice, width)),
+    ...(finding.advice === '' ? [] : wrapWithIndent('    next: ', finding.advice, width)),
     ...(same.length === 0 ? [] : wrapWithIndent('    also: ', same.map(({ subject }) => subject).join(', '), width)),
   ]);
   return [...wrapText(headline, width), ...lines].join('\n');

@@ -86,9 +86,9 @@ function formatOverview(
 ): readonly string[] {
   if (state.phase === 'finished' || state.phase === 'abandoned') return [];
   const activity = formatCurrentRunActivity(state, nowMs);
-  if (rows.length === 0) return [activity];
+  if (rows.length === 0) return [String(activity)];
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
-  return [activity, formatRunProgress(progress), ...(state.phase === 'running' ? [formatEstimatedRunEndTime(progress)] : [])];
+  return [String(activity), formatRunProgress(progress), ...(state.phase === 'running' ? [formatEstimatedRunEndTime(progress)] : [])];
 }
 
 function formatHeader(state: RunState, nowMs: number, width: number, colourize: TextColourizer): string {

@@ -4,9 +4,9 @@ import { formatDuration, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { layOutParts, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import type { AdvicePart } from '../../model/text/advice-parts.ts';
 import type { AdviceStep } from '../../model/text/advice-steps.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
+import type { TextPart } from '../../model/text/rich-text.ts';
 
 const refreshStep: AdviceStep = {
   text: 'after a repair, or after disabling a service that you no longer want',
@@ -39,11 +39,7 @@ export function findNewEvidence({ summary, evidence }: MachineProblem): string |
 }
 
 /** Divides the advice into its first step and the rest. A command without an introduction belongs to the step before it. */
-export function splitProblemAdvice({
-  kind,
-  steps,
-  isUnwatched,
-}: MachineProblem): Readonly<Record<'first' | 'rest', readonly AdvicePart[]>> {
+export function splitProblemAdvice({ kind, steps, isUnwatched }: MachineProblem): Readonly<Record<'first' | 'rest', readonly TextPart[]>> {
   const needsRefresh = kind === 'damage' && isUnwatched !== true && steps.every(({ command }) => command !== refreshStep.command);
   const all = [...steps.flatMap(splitOffDestructiveAlternative), ...(needsRefresh ? [refreshStep] : [])];
   const second = all.findIndex(({ text }, index) => index > 0 && text !== '');
@@ -59,7 +55,7 @@ function splitOffDestructiveAlternative(step: AdviceStep, index: number): readon
     : [step];
 }
 
-function toAdviceParts({ text, command }: AdviceStep): readonly AdvicePart[] {
+function toAdviceParts({ text, command }: AdviceStep): readonly TextPart[] {
   if (command === undefined) return [{ kind: 'prose', text }];
   return [...(text === '' ? [] : [{ kind: 'prose', text: `${text}:` } as const]), { kind: 'command', text: command }];
 }

@@ -6,7 +6,7 @@ import {
   type OrphanedDrainRemains,
 } from '../../model/run/orphaned-drain.ts';
 import { describeTemporaryChange, formatRevertCommand } from '../../model/run/temporary-change.ts';
-import { capitalizeSentence, formatTitledBlock, wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { capitalizeSentence, formatTitledBlock, wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 
 export function formatOrphanedDrainNotice(drain: OrphanedDrain, width: number): string {
@@ -14,7 +14,7 @@ export function formatOrphanedDrainNotice(drain: OrphanedDrain, width: number): 
   return [
     ...wrapWithIndent('proxroll: ', `${node} has been drained since ${formatDateTime(sinceMs)}, so no run can start`, width),
     ...wrapWithIndent('    seen: ', `${describeLostJournal(drain)}, so its temporary changes cannot be listed reliably`, width),
-    ...wrapAdvice('    next: ', formatOrphanedDrainAdvice(node), width),
+    ...wrapWithIndent('    next: ', formatOrphanedDrainAdvice(node), width),
   ].join('\n');
 }
 
@@ -28,7 +28,7 @@ export function formatOrphanedDrainRelease(drain: OrphanedDrain, remains: Orphan
   ];
   const changes = remains.changes.flatMap((change) => [
     ...wrapWithIndent('  ', describeTemporaryChange(change), width),
-    ...wrapAdvice('    ', formatRevertCommand(change), width),
+    ...wrapWithIndent('    ', formatRevertCommand(change), width),
   ]);
   return [
     ...wrapText(summary.join(' '), width),

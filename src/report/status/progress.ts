@@ -13,6 +13,7 @@ import { estimateMachineEndTimes, type EstimatedEndTime } from '../estimates/est
 import { computeMigrationTotals } from '../run-report/guest-history.ts';
 import { listEvacuationMoves, type MachineStatusRow } from './machine-rows.ts';
 import { getEvacuatedMemoryBytes } from '../estimates/step-durations.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface RunProgress {
   readonly nodesDone: number;
@@ -121,14 +122,14 @@ export function formatEstimatedRunEndTime({ end }: RunProgress): string {
 type InFlight = Extract<StepState, { status: 'in-flight' }>;
 
 /** Describes what the run is doing or waiting for right now, with the elapsed time. */
-export function formatCurrentRunActivity(state: RunState, nowMs: number): string {
+export function formatCurrentRunActivity(state: RunState, nowMs: number): RichText {
   if (state.phase === 'paused')
-    return `waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.advice ?? ''}`;
+    return rich`waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.advice ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
   const [first] = inFlight;
   if (first === undefined) return 'checking the cluster';
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
-  if (doing.length > 0) return toSingleLine(doing.join('; '));
+  if (doing.length > 0) return toSingleLine(String(joinText(doing, '; ')));
   const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
   const where = [...new Set(inFlight.map(({ step }) => step.node))].join(', ');
   return toSingleLine(
@@ -140,14 +141,14 @@ export function formatCurrentRunActivity(state: RunState, nowMs: number): string
 const stalledAfterMs = 10 * 60_000;
 
 /** Formats a phrase such as `pve2: upgrading, 34 of 112, unpacking libc6 (4:10)`. */
-function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, pauses }: RunState, nowMs: number): readonly string[] {
+function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, pauses }: RunState, nowMs: number): readonly RichText[] {
   const aptProgress = doing?.[step.id];
   if (aptProgress === undefined) return [];
   const { action, name = 'packages', count, of: getValue, sinceMs } = aptProgress;
   const idleMs = getDurationExcludingPausesMs(sinceMs, nowMs, pauses);
   if (action !== 'downloading' && idleMs >= stalledAfterMs)
     return [
-      `${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: journalctl -u ${upgradeUnitName(run)}`,
+      rich`${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: ${cmd`journalctl -u ${upgradeUnitName(run)}`}`,
     ];
   const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
   return [

@@ -19,7 +19,7 @@ import {
 } from '../../engine/journal/run-state.ts';
 import { formatDateTime, formatTimeOfDay } from '../terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
-import { wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
+import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { describeStep, formatStepTitle } from '../../model/plan/step-descriptions.ts';
 import { hasFetchFailed, listUnpatchedMachines } from '../../engine/outcome/unpatched-machines.ts';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
@@ -35,6 +35,7 @@ import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } f
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
+import { joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -42,7 +43,7 @@ export interface MachineResult {
   /** The changes that were applied, or the progress so far. It may be empty. */
   readonly what: string;
   /** The work that remains on the machine, with the reasons. */
-  readonly remaining: readonly string[];
+  readonly remaining: readonly RichText[];
 }
 
 /** A label is followed by the changes, which tell `done` and `up-to-date` apart. */
@@ -83,13 +84,13 @@ export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, s
 }
 
 /** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
-export function formatMachineResult({ label, what, remaining }: MachineResult, tookMs?: number): string {
-  if (what === '') return `${label}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
-  return `${label}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
+export function formatMachineResult({ label, what, remaining }: MachineResult, tookMs?: number): RichText {
+  if (what === '') return rich`${label}${remaining.length === 0 ? '' : rich`: ${joinText(remaining, '; ')}`}`;
+  return rich`${label}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingMachineWork(remaining)}`;
 }
 
-export function formatRemainingMachineWork(remaining: readonly string[]): string {
-  return remaining.length === 0 ? '' : `; remaining: ${remaining.join('; ')}`;
+export function formatRemainingMachineWork(remaining: readonly RichText[]): RichText {
+  return remaining.length === 0 ? '' : rich`; remaining: ${joinText(remaining, '; ')}`;
 }
 
 /** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
@@ -375,7 +376,7 @@ export function listPauseDetails(
   { headline, code, step, atMs, evidence, advice, by, votes, isStepHeld }: RecordedPause,
   guestsDown: readonly string[],
   drain?: DrainStatus,
-): readonly (readonly [name: string, text: string])[] {
+): readonly (readonly [name: string, text: RichText])[] {
   return [
     ['what', `${headline} [${code}]`],
     ...(step === undefined || drain !== undefined
@@ -403,9 +404,7 @@ export function formatPauseDetails(
   width: number,
   drain?: DrainStatus,
 ): readonly string[] {
-  return listPauseDetails(paused, guestsDown, drain).flatMap(([name, text]) =>
-    (name === 'next' ? wrapAdvice : wrapWithIndent)(`  ${name.padEnd(7)}`, text, width),
-  );
+  return listPauseDetails(paused, guestsDown, drain).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
 }
 
 export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes, code: PauseCode): string {

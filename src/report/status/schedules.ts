@@ -10,10 +10,11 @@ import {
 } from '../../model/schedules/schedule-status.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
-import { wrapAdvice, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../terminal/time-format.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isSkipReported, isTurnReported } from './repeated-problems.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface ScheduleProblem {
   readonly kind:
@@ -27,7 +28,7 @@ export interface ScheduleProblem {
     | 'not patched'
     | 'left out';
   readonly text: string;
-  readonly advice: string;
+  readonly advice: RichText;
 }
 
 /** Returns a phrase such as `daily 03:00; only type:ct`. */
@@ -80,7 +81,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
     problems.push({
       kind: state === 'waiting' ? 'waiting' : 'not started',
       text: `${formatDateTime(atMs)}, ${cause}${first?.headline ?? 'unknown reason'}${others}`,
-      advice: more.length === 0 ? (first?.advice ?? '') : `to see all problems: proxroll plan${formatScheduleOption(name)}`,
+      advice: more.length === 0 ? (first?.advice ?? '') : rich`to see all problems: ${cmd`proxroll plan${formatScheduleOption(name)}`}`,
     });
   }
   for (const { headline, advice } of status.blockers ?? []) problems.push({ kind: 'will not start', text: headline, advice });
@@ -88,7 +89,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
     problems.push({
       kind: 'no window',
       text: 'the next run will not start, because no maintenance window is open then',
-      advice: 'change schedule or windows in the configuration, then: proxroll config check',
+      advice: rich`change schedule or windows in the configuration, then: ${cmd`proxroll config check`}`,
     });
   problems.push(
     ...summarizeUnpatched(
@@ -103,7 +104,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
       advice:
         problems.length > 0 || hasFault || status.isRetry === true || lastRun?.outcome === 'paused'
           ? ''
-          : `to catch up: proxroll run${formatScheduleOption(name)}`,
+          : rich`to catch up: ${cmd`proxroll run${formatScheduleOption(name)}`}`,
     });
   return [
     ...problems,
@@ -140,11 +141,14 @@ export function formatScheduleStatus(
 ): string {
   const { name, queuedSinceMs, nextRunAtMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
   const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
-  const advice = (text: string) => (text === '' ? [] : wrapAdvice('    next: ', text, width));
+  const advice = (text: RichText) => (text === '' ? [] : wrapWithIndent('    next: ', text, width));
   const withoutNextRun = isTimerKnown ? 'not scheduled' : 'unknown';
   const missingApproval =
     status.resumesAtMs === undefined
-      ? [...line('approval', 'none yet'), ...advice(`review and approve its plan: proxroll approve${formatScheduleOption(name)}`)]
+      ? [
+          ...line('approval', 'none yet'),
+          ...advice(rich`review and approve its plan: ${cmd`proxroll approve${formatScheduleOption(name)}`}`),
+        ]
       : line('approval', 'none yet for the run after the waiting one');
   const approvalLines =
     approval === undefined

@@ -11,7 +11,7 @@ import { formatGuestDowntimes } from '../run-report/guest-downtime.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTemporaryChanges, buildTemporaryChangesJson } from './temporary-changes.ts';
 import { buildMachineStatusRows, listEvacuationMoves, listMachineOutcomes, type MachineStatusRow } from './machine-rows.ts';
-import { truncateToWidth, wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { truncateToWidth, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
 import {
   listGuestsStoppedByRun,
@@ -36,6 +36,7 @@ import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isNoteReported, isSkipReported, isTurnReported } from './repeated-problems.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** With at least this many open problems, an ended run lists only the other machines. `proxroll report` has them all. */
 const minProblemsForBriefRun = 3;
@@ -90,7 +91,7 @@ export function formatRunStatus(
       omitRepeatedWarnings(state.warnings)
         .filter(({ subject, headline }) => !isNoteReported(problems, subject, headline))
         .flatMap(({ subject, headline, advice }) =>
-          wrapWithIndent('  ', `${subject}: ${headline}${advice === '' ? '' : `; next: ${advice}`}`, width),
+          wrapWithIndent('  ', rich`${subject}: ${headline}${advice === '' ? '' : rich`; next: ${advice}`}`, width),
         ),
     ),
     ...formatPauseBlock(state, width),
@@ -103,7 +104,7 @@ export function formatRunStatus(
 
 function formatPostponement({ phase, postponed }: RunState, width: number): readonly string[] {
   if (phase !== 'abandoned' || postponed === undefined) return [];
-  return ['', ...wrapWithIndent('  seen: ', postponed.evidence, width), ...wrapAdvice('  next: ', postponed.advice, width)];
+  return ['', ...wrapWithIndent('  seen: ', postponed.evidence, width), ...wrapWithIndent('  next: ', postponed.advice, width)];
 }
 
 function formatProgressLines(
@@ -123,7 +124,7 @@ function formatProgressLines(
 function formatClosingNotes(state: RunState, problems: readonly MachineProblem[], width: number): readonly string[] {
   const skippedMachines = listSkippedMachines(state).filter(({ subject }) => problems.every(({ machine }) => machine !== subject));
   const upToDate = formatUpToDateMachines({ skippedMachines });
-  const unhealthy = (state.unhealthy ?? []).filter(({ subject, problem }) => !isNoteReported(problems, subject, problem));
+  const unhealthy = (state.unhealthy ?? []).filter(({ subject, problem }) => !isNoteReported(problems, subject, String(problem)));
   const texts = [
     ...(upToDate === '' ? [] : [upToDate]),
     ...listSkippedUpdatesOfPlannedMachines(state.plan).map(({ subject, why }) => `${subject}: ${why}`),
@@ -151,13 +152,13 @@ export function getRunStatusColour(state: RunState): TerminalColour {
   return outcomeColours[getRunOutcome(state)];
 }
 
-function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number, problems: readonly MachineProblem[]): string {
+function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number, problems: readonly MachineProblem[]): RichText {
   const { outcome, step, stepStartedAtMs } = row;
   if (outcome !== 'working' || step === undefined) {
     const result = getMachineResult(row, state);
     const remaining = isTurnReported(problems, row.node, state.run)
       ? []
-      : result.remaining.filter((note) => !isNoteReported(problems, row.node, note));
+      : result.remaining.filter((note) => !isNoteReported(problems, row.node, String(note)));
     const pointer = remaining.length < result.remaining.length ? ['see its open problem'] : [];
     return formatMachineResult({ ...result, remaining: [...remaining, ...pointer] }, row.tookMs);
   }

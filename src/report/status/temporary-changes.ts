@@ -12,15 +12,16 @@ import {
 } from '../../model/run/temporary-change.ts';
 import { findLastHaTarget, findNodeOfFailedStart, type GuestMove, type RunState } from '../../engine/journal/run-state.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { wrapAdvice, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import type { HookRun } from '../../model/hooks/hook.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 type GuestMoveState = Pick<RunState, 'guests' | 'haActions'>;
 
 export interface TemporaryChangeStatus {
   readonly what: string;
   /** The instructions for reverting the change manually. */
-  readonly byHand: string;
+  readonly byHand: RichText;
 }
 
 /** Describes a temporary change. For a guest, the text depends on its latest move, which may be in progress or may have failed. */
@@ -29,7 +30,7 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
   if (!('vmid' in change)) return defaults;
   const move = state.guests.filter(({ vmid }) => vmid === change.vmid).at(-1);
   if (move?.end === 'under-way')
-    return { what: describeMoveInProgress(change, move), byHand: `once that has finished: ${defaults.byHand}` };
+    return { what: describeMoveInProgress(change, move), byHand: rich`once that has finished: ${defaults.byHand}` };
   const { title, home, guest, vmid } = change;
   const on = move === undefined ? home : getNodeAfterMove(move);
   if (move !== undefined && hasIgnoredShutdown(move))
@@ -38,7 +39,7 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
       byHand:
         change.kind === 'ha-stopped'
           ? defaults.byHand
-          : `no action is needed while the guest is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
+          : rich`no action is needed while the guest is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
     };
   if (move !== undefined && (change.kind === 'guest-moved' ? isStoppedAfterMove(move) : findNodeOfFailedStart(change, state) !== undefined))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
@@ -65,8 +66,8 @@ function getNodeAfterMove({ from, to, end, down }: GuestMove): string {
   return end === 'arrived' || down === true ? to : from;
 }
 
-function formatStartCommand(node: string, guest: 'qemu' | 'lxc', vmid: number): string {
-  return `on ${node}: ${getGuestCliTool(guest)} start ${vmid}`;
+function formatStartCommand(node: string, guest: 'qemu' | 'lxc', vmid: number): RichText {
+  return rich`on ${node}: ${cmd`${getGuestCliTool(guest)} start ${vmid}`}`;
 }
 
 function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, from, to }: GuestMove): string {
@@ -89,7 +90,7 @@ export function formatTemporaryChanges(state: RunState, width: number): readonly
       return [
         ...wrapWithIndent('  ', what, width),
         `    since: ${formatDateTime(getChangeTimeMs(change, state))}`,
-        ...wrapAdvice('    by hand: ', byHand, width),
+        ...wrapWithIndent('    by hand: ', byHand, width),
       ];
     }),
   );
@@ -116,7 +117,7 @@ export interface TemporaryChangeRecord {
   /** An optional note on how the change was reverted, such as `the guest is gone`. */
   readonly detail?: string;
   /** The command that reverts the change manually. It is only set while the change is in place. */
-  readonly byHand?: string;
+  readonly byHand?: RichText;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Formats plain-text tables whose cells wrap at word boundaries. */
-import { wrapAdvice, wrapText } from './text-layout.ts';
+import { wrapWithIndent, wrapText } from './text-layout.ts';
 import { createColourizer } from './terminal.ts';
 import { getDisplayWidth, padToWidth } from './text-width.ts';
 
@@ -37,7 +37,7 @@ export function formatTable(columns: readonly TextTableColumn[], rows: readonly 
     ...formatRow(titles, widths),
     ...rows.flatMap(({ cells, footnote: below = '' }) => [
       ...formatRow(cells, widths),
-      ...(below === '' ? [] : wrapAdvice('    next: ', below, width)),
+      ...(below === '' ? [] : wrapWithIndent('    next: ', below, width)),
     ]),
   ];
 }

@@ -1,9 +1,9 @@
 /** Wraps, indents and truncates plain text for a terminal of a given width. */
-import { separateDestructiveCommands, splitAdvice, splitLabelledAdvice, type AdvicePart } from '../../model/text/advice-parts.ts';
-import { findCommandSpans } from '../../model/text/find-commands.ts';
+import { separateDestructiveCommands, splitAdvice } from '../../model/text/advice-parts.ts';
 import { secretPlaceholder } from '../../model/text/redact.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { toSingleLineText, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getDisplayWidth, sliceToWidth } from './text-width.ts';
+import { fromTextParts, toTextParts, type RichText, type TextPart } from '../../model/text/rich-text.ts';
 
 /** Lines never break between a number and its unit, as in `6 min`, `24 GiB` or `88 %`. */
 const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])))/;
@@ -12,23 +12,23 @@ const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])
 const backtickedPattern = /(?<=^|[ (])`[^`]{1,300}`/g;
 
 /** Splits text at the places where a line may break. A command counts as one word. */
-function splitIntoWords(text: string): readonly string[] {
+function splitIntoWords(text: RichText): readonly string[] {
   // The text has no control characters, so one of them can stand in for the spaces that must not break.
-  const joined = findCommandSpans(text).reduce(
-    (whole, { start, end }) => `${whole.slice(0, start)}${whole.slice(start, end).replaceAll(' ', '\0')}${whole.slice(end)}`,
-    text.replaceAll(backtickedPattern, (quoted) => quoted.replaceAll(' ', '\0')),
+  const protect = (words: string): string => words.replaceAll(' ', '\0');
+  const parts = toTextParts(toSingleLineText(text)).map(({ kind, text: words }) =>
+    kind === 'command' ? protect(words) : words.replaceAll(backtickedPattern, protect),
   );
+  const joined = parts.join('').trim();
   return joined.split(betweenWords).map((word) => word.replaceAll('\0', ' '));
 }
 
 /** Wraps text at spaces. A command or a path is never split, even if it is longer than a line, so that it can be copied. */
-export function wrapText(text: string, width: number): readonly string[] {
-  const line = toSingleLine(text);
-  // Most cells of a table fit, and need no search for commands.
+export function wrapText(text: RichText, width: number): readonly string[] {
+  const line = toSingleLine(String(text));
   if (!line.includes('  ') && getDisplayWidth(line) <= width) return [line];
   const lines: string[] = [];
   let lineWidth = 0;
-  for (const word of splitIntoWords(line)) {
+  for (const word of splitIntoWords(text)) {
     const wordWidth = getDisplayWidth(word);
     const fits = lines.length > 0 && lineWidth + 1 + wordWidth <= width;
     if (fits) lines[lines.length - 1] += ` ${word}`;
@@ -39,19 +39,14 @@ export function wrapText(text: string, width: number): readonly string[] {
 }
 
 /**
- * Wraps text with a hanging indent: the first line starts with `prefix`, and the others are indented by its width. If the text contains
- * advice after a label such as `next:`, its commands get lines of their own.
+ * Wraps text with a hanging indent: the first line starts with `prefix`, and the others are indented by its width. Each command has a
+ * line of its own, with nothing on it that a shell would not accept.
  */
-export function wrapWithIndent(prefix: string, text: string, width: number): readonly string[] {
-  return layOutParts(prefix, splitLabelledAdvice(toSingleLine(text)), width);
+export function wrapWithIndent(prefix: string, text: RichText, width: number): readonly string[] {
+  return layOutParts(prefix, splitAdvice(text), width);
 }
 
-/** Wraps advice with a hanging indent. Each command has a line of its own, with nothing on it that a shell would not accept. */
-export function wrapAdvice(prefix: string, advice: string, width: number): readonly string[] {
-  return layOutParts(prefix, splitAdvice(toSingleLine(advice)), width);
-}
-
-export function layOutParts(prefix: string, parts: readonly AdvicePart[], width: number): readonly string[] {
+export function layOutParts(prefix: string, parts: readonly TextPart[], width: number): readonly string[] {
   const indent = ' '.repeat(getDisplayWidth(prefix));
   const wrap = (text: string) => wrapText(text, Math.max(20, width - indent.length));
   const lines = separateDestructiveCommands(parts).flatMap(({ kind, text }) => {
@@ -72,8 +67,16 @@ export function truncateToWidth(text: string, width: number): string {
   return width <= 1 ? sliceToWidth(text, width) : `${sliceToWidth(text, width - 1)}…`;
 }
 
-/** Capitalizes the first letter, unless the first word is one of `names` or contains a digit, like `pve1` or `vm 101`. */
-export function capitalizeSentence(text: string, names: readonly string[] = []): string {
+/** Capitalizes the first letter, unless the first word begins a command, is one of `names` or contains a digit, like `pve1` or `vm 101`. */
+export function capitalizeSentence(text: string, names?: readonly string[]): string;
+export function capitalizeSentence(text: RichText, names?: readonly string[]): RichText;
+export function capitalizeSentence(text: RichText, names: readonly string[] = []): RichText {
+  if (typeof text !== 'string')
+    return fromTextParts(
+      text.parts.map((part, index) =>
+        index === 0 && part.kind === 'prose' ? { ...part, text: capitalizeSentence(part.text, names) } : part,
+      ),
+    );
   const [first = ''] = /^((vm|ct) \d|\S+)/.exec(text) ?? [];
   return /\d/.test(first) || names.includes(first.replace(':', '')) ? text : `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 }

@@ -6,7 +6,7 @@ import type { AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
-import { formatTitledBlock, wrapAdvice, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatDrainNote, formatUpdateCounts, hasGuidedUpgrade, listStatusLabels } from './overview.ts';
 import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
@@ -15,6 +15,7 @@ import { formatWithholding } from '../../model/packages/rejection-text.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { formatGuestReleaseCheck } from '../../model/cluster/supported-upgrade.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
 export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: TextOutputOptions): string {
@@ -25,9 +26,7 @@ export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: T
   const inactiveFixes = row.cveFixes.filter(({ state }) => state === 'installed');
   return [
     `${createColourizer(colour)('bold', row.title)}: ${listStatusLabels(assessed).join('; ')}`,
-    ...listFacts(assessed).flatMap(([label, text]) =>
-      text === '' ? [] : (label === 'fix' ? wrapAdvice : wrapWithIndent)(`  ${label.padEnd(15)}`, text, width),
-    ),
+    ...listFacts(assessed).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
     ...(updates.length === 0 ? [] : ['', ...(counts === undefined ? ['Last known updates:'] : []), ...formatPackageTable(updates, width)]),
     ...formatTitledBlock('Updates that no run installs:', formatEntries(updates.flatMap(describeWithholding))),
     ...formatTitledBlock('CVEs named in the changelogs:', formatCvesOfPackages(updates, width)),
@@ -47,7 +46,7 @@ function listFacts({
   isOutOfSupport,
   kernelPin,
   problems = [],
-}: AssessedRow): readonly (readonly [string, string])[] {
+}: AssessedRow): readonly (readonly [string, RichText])[] {
   const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const worsening = problems.some(({ kind }) => isWorsening(kind)) ? undefined : row.worsening;
   const neverPatched = problems.length === 0 ? 'not by proxroll' : 'no successful update on record';
@@ -56,8 +55,8 @@ function listFacts({
   const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
-  const restartNote = advice === undefined ? '' : `, but does not restart it for this; next: ${advice}`;
-  const included = isUnscheduled(row) ? 'no schedule patches it' : `includes it${by}${restartNote}`;
+  const restartNote = advice === undefined ? '' : rich`, but does not restart it for this; next: ${advice}`;
+  const included = isUnscheduled(row) ? 'no schedule patches it' : rich`includes it${by}${restartNote}`;
   return [
     ['release', release?.name ?? 'unknown'],
     [
@@ -71,7 +70,7 @@ function listFacts({
     ['Debian 13', hasGuidedUpgrade(row) ? formatGuestReleaseCheck(row.vmid ?? 'GUEST') : ''],
     ['updates', counts === undefined ? 'unknown' : counts.pending === 0 ? 'none' : formatUpdateCounts(counts)],
     ['restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
-    ['kernel', kernelPin === undefined ? '' : `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],
+    ['kernel', kernelPin === undefined ? '' : rich`${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],
     ['health', worsening === undefined ? '' : describeWorsening(worsening)],
     ['rejected', reading?.rejectedVersions === undefined ? '' : `still in use: ${reading.rejectedVersions.join(', ')}`],
     ['why unknown', whyUnknown ?? ''],

@@ -27,6 +27,7 @@ import { getProblemLabel } from '../status/open-problems.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { formatGuestReleaseCheck, oldRelease } from '../../model/cluster/supported-upgrade.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
@@ -78,7 +79,7 @@ export function formatInventoryOverview(
       : []),
     'List the packages of one machine: proxroll updates NAME',
     ...(inventory.rows.some(hasGuidedUpgrade)
-      ? wrapWithIndent('', `Prepare a guest for Debian 13: ${formatGuestReleaseCheck('GUEST')}`, width)
+      ? wrapWithIndent('', rich`Prepare a guest for Debian 13: ${formatGuestReleaseCheck('GUEST')}`, width)
       : []),
     '',
   ].join('\n');
@@ -238,8 +239,8 @@ function listWithheldUpdates(updates: readonly PendingUpdate[]): readonly Withhe
 }
 
 /** Says since when a node has been drained, and how to end that. */
-export function formatDrainNote(node: string, sinceMs: number): string {
-  return `drained since ${formatDateTime(sinceMs)}; next: when the work is done: ${formatUndrainCommand(node)}`;
+export function formatDrainNote(node: string, sinceMs: number): RichText {
+  return rich`drained since ${formatDateTime(sinceMs)}; next: when the work is done: ${formatUndrainCommand(node)}`;
 }
 
 export function formatDay(ms: number): string {

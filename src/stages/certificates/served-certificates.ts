@@ -9,6 +9,7 @@ import { ProxyManagerSession } from './clients/proxy-manager.ts';
 import { openFileCertificateTarget } from './targets/file-target.ts';
 import { openProxyManagerTarget } from './targets/proxy-manager-target.ts';
 import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 /** Holds the certificate that a client receives for one hostname, or why it receives none. */
 export type ServedCertificate = { readonly name: string } & ({ readonly certificate: Certificate } | { readonly why: string });
@@ -26,7 +27,7 @@ export async function openCertificateTarget(
   const key = `certificates.${name}`;
   const login = logins?.[key];
   if (npm === undefined || login === undefined || !('user' in login))
-    throw new CertificateTargetError('the credentials for Nginx Proxy Manager cannot be read', 'proxroll config check');
+    throw new CertificateTargetError('the credentials for Nginx Proxy Manager cannot be read', cmd`proxroll config check`);
   const open = sessions?.get(key);
   const session = open instanceof ProxyManagerSession ? open : new ProxyManagerSession();
   sessions?.set(key, session);

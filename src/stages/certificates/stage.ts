@@ -37,6 +37,7 @@ import {
   verifyCertificateHandler,
 } from './steps/deploy.ts';
 import { issueCertificateHandler } from './steps/issue.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const name = 'certificates';
 const steps = {
@@ -140,7 +141,7 @@ function planCertificate(
   if (unwanted.length > 0)
     return {
       why: `the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`,
-      remedy: `add the names to certificates.${certificate}.names, or replace the certificate now: proxroll run --stage certificates --renew`,
+      remedy: rich`add the names to certificates.${certificate}.names, or replace the certificate now: ${cmd`proxroll run --stage certificates --renew`}`,
     };
   if (
     mismatches.length === 0 &&

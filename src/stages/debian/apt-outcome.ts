@@ -6,6 +6,7 @@ import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '
 import { runQueries } from '../../clients/core/query.ts';
 import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
 import { findBootWarnings, findFailedAptHook, type AptWarning } from './clients/apt-warnings.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 export async function reportBootWarnings(machine: string, log: string, context: RunContext): Promise<void> {
   for (const warning of findBootWarnings(log)) await warnOnce(machine, warning, context);
@@ -44,5 +45,5 @@ export const aptHookFailureAdvice = 'correct or remove that hook in /etc/apt/apt
 /** Records a warning unless the run already has the same warning. Duplicates can occur because a resumed step reads the same log again. */
 async function warnOnce(machine: string, { what: headline, fix }: AptWarning, context: RunContext): Promise<void> {
   if (context.state().warnings.some((warning) => warning.subject === machine && warning.headline === headline)) return;
-  await context.record({ type: 'warned', subject: machine, headline, advice: `on ${machine}: ${fix}` });
+  await context.record({ type: 'warned', subject: machine, headline, advice: rich`on ${machine}: ${fix}` });
 }

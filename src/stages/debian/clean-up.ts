@@ -34,6 +34,7 @@ import {
 import { removeSystemdJob, readSystemdJobState, buildPackageLockRetryResult, startSystemdJob } from './systemd-job.ts';
 import { readRejections } from '../../clients/proxmox/cluster/rejections.ts';
 import { getRejectionScope, isKernelRejected } from '../../model/packages/rejection.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /**
  * The packages to remove and to keep. The selection is journaled before the removal starts, and does not grow if other packages become
@@ -172,14 +173,14 @@ async function verifyPackagesRemoved(
 }
 
 function buildCleanUpPause(node: string, evidence: string, hostKind: CleanUpHostKind): PauseError {
-  const byHand = 'dpkg --audit; apt-get autoremove';
+  const byHand = rich`${cmd`dpkg --audit`}; ${cmd`apt-get autoremove`}`;
   return new PauseError('clean-up.failed', {
     headline: `${node} is patched, but its unused packages could not be removed`,
     evidence,
     advice:
       hostKind === 'node'
-        ? `on ${node}: ${byHand}; then: proxroll resume; or set clean_up: none`
-        : `on that machine: ${byHand}; or set guests: { clean_up: none }`,
+        ? rich`on ${node}: ${byHand}; then: ${cmd`proxroll resume`}; or set clean_up: none`
+        : rich`on that machine: ${byHand}; or set guests: { clean_up: none }`,
   });
 }
 

@@ -5,6 +5,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { RunContext } from '../../engine/context/run-context.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /**
  * Pauses the run if an administrator has put the machine on hold with a hold file.
@@ -21,6 +22,6 @@ export function assertMachineNotOnHold(node: string, files: QueryResult<readonly
   throw new PauseError('check.blocked', {
     headline: `${node} was put on hold while it was being patched`,
     evidence: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
-    advice: (retry) => `${formatReleaseHoldHint(node, path)}; then: ${retry}`,
+    advice: (retry) => rich`${formatReleaseHoldHint(node, path)}; then: ${retry}`,
   });
 }

@@ -12,6 +12,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import { damagedRejectionsAdvice } from '../../model/packages/rejection-text.ts';
 import type { InstalledVersions } from '../../clients/apt/dpkg.ts';
 import { addUnavailableUpdates, hasApprovalPin } from '../../model/packages/approved-versions.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /** @throws PauseError if the list of rejections is damaged. */
 export async function readPendingPackages(planned: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
@@ -66,7 +67,7 @@ export function assertRejectionsIntact(rejections: RejectionList, machine: strin
   throw new PauseError('check.blocked', {
     headline: `${machine} cannot be upgraded, because it is unknown which versions are rejected`,
     evidence: rejections.why,
-    advice: (retry) => `${damagedRejectionsAdvice}; then: ${retry}`,
+    advice: (retry) => rich`${damagedRejectionsAdvice}; then: ${retry}`,
   });
 }
 

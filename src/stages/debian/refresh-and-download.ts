@@ -9,6 +9,7 @@ import { removeSystemdJob, pollSystemdJob, buildPackageLockRetryResult, startSys
 import { withAptPins } from '../../clients/apt/pins.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';
 import { OutageError } from '../../engine/steps/outage-retry.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */
 type JobSuccessCallback<S> = (step: S, context: RunContext) => unknown;
@@ -32,12 +33,12 @@ export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(
       () => onEnd?.(step, context),
       (job) => tolerate?.(step, job, context),
     ),
-  onTimeout: ({ node }, evidence, advice = `on ${node}: apt-get update, then`) => ({
+  onTimeout: ({ node }, evidence, advice = rich`on ${node}: ${cmd`apt-get update`}, then`) => ({
     code: 'refresh.failed',
     reason: {
       headline: `the package lists of ${node} could not be refreshed`,
       evidence,
-      advice: (retry) => `${advice}: ${retry}`,
+      advice: (retry) => rich`${advice}: ${retry}`,
     },
   }),
 });
@@ -63,7 +64,7 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadP
     reason: {
       headline: `timed out while downloading the packages for ${node}`,
       evidence,
-      advice: (retry) => `${advice}: ${retry}`,
+      advice: (retry) => rich`${advice}: ${retry}`,
     },
   }),
 });
@@ -99,13 +100,13 @@ async function checkRepeatableJob(
         failure.kind === 'unauthorised'
           ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node}`
           : failure.kind === 'no-space'
-            ? `free space on ${node} (apt-get clean)`
+            ? rich`free space on ${node} (${cmd`apt-get clean`})`
             : failure.kind === 'interrupted'
-              ? `on ${node}: dpkg --configure -a`
+              ? rich`on ${node}: ${cmd`dpkg --configure -a`}`
               : failure.kind === 'renamed'
-                ? `if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
-                : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
-      const reason = { headline, evidence: state.cause, advice: (retry: string) => `${next}; then: ${retry}` };
+                ? rich`if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: ${cmd`apt-get update --allow-releaseinfo-change`}`
+                : rich`on ${node}: ${cmd`journalctl -u ${unit}`}, and fix what it reports`;
+      const reason = { headline, evidence: state.cause, advice: (retry: RichText) => rich`${next}; then: ${retry}` };
       throw failure.kind === 'other' && isRepositoryOutage(state.log) ? new OutageError(code, reason) : new PauseError(code, reason);
     }
     default:

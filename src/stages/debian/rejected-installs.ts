@@ -24,6 +24,7 @@ import { formatShortList } from '../../model/text/format.ts';
 import { assertMachineNotOnHold } from './machine-hold.ts';
 import { readWithheldVersions } from './pending-packages.ts';
 import { findMachinePlan } from '../../engine/turns/turn-updates.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 export interface RejectionCheck {
   readonly shell: HostShell;
@@ -93,7 +94,7 @@ export async function reportRejectedInstalls(
   const isNode = state.plan?.nodePlans.some((nodePlan) => nodePlan.node === node) === true;
   const request = getKernelSeriesPackage(first.name) === undefined ? { node, package: first.name } : { node };
   const nodeAdvice =
-    findProtectedProduct(first.name) === undefined ? `to take it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
+    findProtectedProduct(first.name) === undefined ? rich`to take it back: ${formatRollbackCommand(request)}` : 'wait for a fixed version';
   await context.record({
     type: 'warned',
     subject: node,

@@ -31,6 +31,7 @@ import type { StepProbeResult } from '../../engine/context/step-handler.ts';
 import { isTransientError, unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import { saveProgramLog } from '../../engine/stored-runs/program-logs.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export type SystemdJobState =
   /** The job was never started, or a reboot has removed its unit. The caller has to find out the result in another way. */
@@ -155,7 +156,7 @@ export function buildJobStillRunningResult(unit: string, node: string, detail?: 
   return {
     yes: false,
     evidence: detail ?? `${unit} is still running on ${node}`,
-    advice: `the job keeps running (watch it on ${node} with journalctl -fu ${unit}); to keep waiting for it`,
+    advice: rich`the job keeps running (watch it on ${node} with ${cmd`journalctl -fu ${unit}`}); to keep waiting for it`,
   };
 }
 

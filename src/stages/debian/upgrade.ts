@@ -65,6 +65,7 @@ import { replaceWithheldChanges } from '../../model/packages/withheld.ts';
 import { formatRunFileLocation } from '../../model/run/run-files.ts';
 import { recordUpdatesLeftByApproval } from '../../engine/approval/approved-versions.ts';
 import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renames.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
@@ -110,7 +111,7 @@ export const createAptUpgradeHandler = (
       throw new PauseError('upgrade.failed', {
         headline: `dpkg on ${node} has partially installed packages, so the upgrade cannot continue`,
         evidence: formatDpkgAudit(unfinished),
-        advice: (retry) => `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
+        advice: (retry) => rich`on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
       });
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // The node may have rebooted since it was drained.
@@ -194,7 +195,7 @@ export const createAptUpgradeHandler = (
         throw new PauseError('upgrade.failed', {
           headline: `${step.set.isDowngrade === true ? 'the downgrade' : 'apt-get dist-upgrade'} failed on ${step.node}`,
           evidence: state.cause,
-          advice: (retry) => `${fix} ${formatDpkgRepairCommands('')}; the full log is ${log}; then: ${retry}`,
+          advice: (retry) => rich`${fix} ${formatDpkgRepairCommands('')}; the full log is ${log}; then: ${retry}`,
         });
       }
       default:
@@ -203,7 +204,11 @@ export const createAptUpgradeHandler = (
   },
   onTimeout: ({ node }, evidence, advice = `make ${node} reachable again, using its console if necessary, then`, limit) => ({
     code: 'upgrade.deadline',
-    reason: { headline: `the upgrade of ${node} did not finish${formatInTime(limit)}`, evidence, advice: (retry) => `${advice}: ${retry}` },
+    reason: {
+      headline: `the upgrade of ${node} did not finish${formatInTime(limit)}`,
+      evidence,
+      advice: (retry) => rich`${advice}: ${retry}`,
+    },
   }),
 });
 
@@ -252,7 +257,7 @@ async function assertChangedPackagesAdmitted(
   throw new PauseError('plan.moved', {
     headline: `the pending updates on ${node} have changed since the plan was made`,
     evidence: `added: ${added}`,
-    advice: `${machine === undefined ? 'run proxroll cancel, then ' : ''}start a new run, which will include the current updates`,
+    advice: rich`${machine === undefined ? rich`run ${cmd`proxroll cancel`}, then ` : ''}start a new run, which will include the current updates`,
   });
 }
 

@@ -31,6 +31,7 @@ import { reportRejectedInstalls } from './rejected-installs.ts';
 import type { RejectionBaseline } from '../../model/packages/rejected-installs.ts';
 import { getRejectionScope } from '../../model/packages/rejection.ts';
 import { updateWithheldVersions } from '../../model/packages/withheld.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
@@ -50,8 +51,8 @@ export interface BeforeUpgrade extends RejectionBaseline {
 
 export type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
 
-export function formatInterruptionAdvice(node: string): string {
-  return `find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
+export function formatInterruptionAdvice(node: string): RichText {
+  return rich`find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
 }
 
 /** The upgrade is done if no package is unfinished and every package has at least its planned version. */
@@ -113,18 +114,18 @@ export async function verifyUpgrade(
   if (unit === 'succeeded' && missing.length > 0) await removeSystemdJob(shell, upgradeUnitName(context.state().run), 'succeeded');
   // The next attempt installs what is missing. An upgrade by hand would also install the rejected versions and the kernels that wait.
   const fixes = [
-    ...(held.length === 0 ? [] : [`apt-mark unhold ${posixQuoteAll(held)}`]),
+    ...(held.length === 0 ? [] : [cmd`apt-mark unhold ${posixQuoteAll(held)}`]),
     ...(audit.value === '' ? [] : [formatDpkgRepairCommands(audit.value)]),
   ];
-  const repair = fixes.length === 0 ? 'apt-get -s dist-upgrade, to see what keeps these packages back' : fixes.join('; ');
-  const alternative = held.length === 0 ? '' : '; or, to keep the hold: proxroll cancel';
+  const repair = fixes.length === 0 ? rich`${cmd`apt-get -s dist-upgrade`}, to see what keeps these packages back` : joinText(fixes, '; ');
+  const alternative = held.length === 0 ? '' : rich`; or, to keep the hold: ${cmd`proxroll cancel`}`;
   throw new PauseError('upgrade.incomplete', {
     headline:
       unit !== 'succeeded'
         ? `the upgrade of ${node} was interrupted`
         : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
     evidence,
-    advice: (retry) => `on ${node}: ${repair}; then: ${retry}${alternative}`,
+    advice: (retry) => rich`on ${node}: ${repair}; then: ${retry}${alternative}`,
   });
 }
 
@@ -182,7 +183,7 @@ export function assertNotRebooted(node: string, expectedBootId: string | undefin
     headline: `${node} rebooted before its upgrade finished`,
     evidence: `its boot ID has changed; ${missing}`,
     advice: (retry) =>
-      `find out why ${node} went down, then: ${retry}; any guests that started at boot will be evacuated again before the upgrade continues`,
+      rich`find out why ${node} went down, then: ${retry}; any guests that started at boot will be evacuated again before the upgrade continues`,
   });
 }
 

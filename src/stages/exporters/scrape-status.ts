@@ -9,6 +9,7 @@ import { isLoopbackAddress, formatSocketAddress } from '../../model/network/list
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ExporterRef } from '../../model/plan/step.ts';
 import { getExporterListenAddress, type ExporterInstallationState } from './exporter-state.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface ExporterEndpoint {
   readonly kind: ExporterName;
@@ -77,11 +78,11 @@ export function findPrometheusScrapeProblem(endpoint: ExporterEndpoint, targets:
       remedy: `add this to scrape_configs and reload Prometheus: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
     };
   if (first.health === 'unknown')
-    return { why: 'Prometheus has not scraped the exporter yet', remedy: 'check again in a few minutes: proxroll plan' };
+    return { why: 'Prometheus has not scraped the exporter yet', remedy: rich`check again in a few minutes: ${cmd`proxroll plan`}` };
   const lastError = first.lastError === '' ? 'no error was reported' : first.lastError;
   return {
     why: `Prometheus cannot scrape the exporter: ${lastError}`,
-    remedy: `check that no firewall blocks Prometheus, and run this on the exporter's machine: systemctl status ${getExporterPackageName(kind)}`,
+    remedy: rich`check that no firewall blocks Prometheus, and run this on the exporter's machine: ${cmd`systemctl status ${getExporterPackageName(kind)}`}`,
   };
 }
 
@@ -95,7 +96,7 @@ export async function readPrometheusTargets({ config, logins, ports }: Runtime):
   const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];
   if (settings === undefined || login === undefined || 'key' in login || 'user' in login)
-    return { why: 'the credentials for Prometheus cannot be read', remedy: 'proxroll config check' };
+    return { why: 'the credentials for Prometheus cannot be read', remedy: cmd`proxroll config check` };
   try {
     return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {

@@ -34,6 +34,7 @@ import { installExporterHandler, refreshExporterPackageListsHandler, formatExpor
 import { verifyExporterHandler, verifyPrometheusScrapeHandler } from './steps/verify.ts';
 import { configureExporterHandler } from './steps/configure.ts';
 import { restoreExporterSettingsHandler, disableExporterHandler, planExporterUndo } from './steps/undo.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const name = 'exporters';
 const steps = {
@@ -133,7 +134,7 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
 function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (state.service.starts === 'masked')
-    return { why: 'the exporter service is masked', remedy: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
+    return { why: 'the exporter service is masked', remedy: rich`on ${on}: ${cmd`systemctl unmask ${getExporterPackageName(kind)}`}` };
   const conflict = findExporterPortConflict(id, state);
   return conflict === undefined
     ? undefined
@@ -244,7 +245,7 @@ export const prometheusExporterSetupStage: MachinePatchStage = {
       ? {
           code: 'turn.skipped',
           headline: `${on ?? ''} failed earlier in this run`,
-          advice: `fix that machine, then: proxroll run --stage ${name}`,
+          advice: rich`fix that machine, then: ${cmd`proxroll run --stage ${name}`}`,
         }
       : undefined;
   },

@@ -15,6 +15,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { getNodeHoldSkipReason } from '../os-patching/machine/node-hold.ts';
 import { guestToMachine, type MachinePatchSelection } from '../os-patching/machine/machine.ts';
 import { namesDeletedGuest } from '../../model/records/named-guests.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
@@ -94,7 +95,7 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
   return conflict && describePatchConflict(conflict, guest, config);
 }
 
-const fixAndCheck = 'fix that, then: proxroll check';
+const fixAndCheck = rich`fix that, then: ${cmd`proxroll check`}`;
 
 /**
  * Returns the reason why a configured guest must be skipped, or `undefined` if it may be patched.
@@ -122,7 +123,7 @@ function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
   if (guest.ha?.crmState === unreadableHaState)
     return { why: 'HA manages it, and the state of the HA manager cannot be read', remedy: fixAndCheck };
   if (guest.ha?.crmState !== 'error') return undefined;
-  const remedy = `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(getHaServiceId(guest))}`;
+  const remedy = rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(getHaServiceId(guest))}`;
   return { why: 'its HA state is error', remedy };
 }
 

@@ -9,6 +9,7 @@ import { selectGuestsToPatch } from './select-guests.ts';
 import { servesSmbOrNfs } from '../../gates/disruption/file-servers.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from './file-server-clients.ts';
 import { mapPackageSteps } from '../../model/packages/package-manager.ts';
+import { cmd } from '../../model/text/rich-text.ts';
 
 const common = createOsPatchingHandlers();
 const steps = {
@@ -36,5 +37,5 @@ export const guestPatchingStage: MachinePatchStage = {
     wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
   })),
   cleanUpAfterRun: cleanUpGuestsAfterRun,
-  configHintCommand: 'proxroll guests',
+  configHintCommand: cmd`proxroll guests`,
 };

@@ -11,6 +11,7 @@ import {
   type MachineToPatch,
   type MachinePatchSelection,
 } from '../os-patching/machine/machine.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
@@ -38,7 +39,7 @@ export function selectMachinesToPatch(
       skipped.push({
         subject: name,
         why: `cannot locate guest ${vmid}: ${cluster.guests.why}`,
-        remedy: 'fix that, then: proxroll check',
+        remedy: rich`fix that, then: ${cmd`proxroll check`}`,
       });
       continue;
     }

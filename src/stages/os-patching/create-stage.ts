@@ -64,6 +64,7 @@ import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 import { packageManagerDrivers } from './package-managers/index.ts';
 import type { RunConfig } from '../../config/run-config.ts';
 import { appendSkipReason } from '../../model/plan/skip-causes.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface InspectedMachine {
   readonly machine: MachineToPatch;
@@ -203,7 +204,11 @@ export function createOsPatchingStage(
         explainOutdatedPlan(machinePlan.steps, context.runtime.config, cluster.guests, context.state().protectedGuests);
       return why === undefined
         ? undefined
-        : { code: 'turn.skipped', headline: why, advice: `to plan it again: proxroll ${formatCommandWithScope('run', context.state())}` };
+        : {
+            code: 'turn.skipped',
+            headline: why,
+            advice: rich`to plan it again: ${cmd`proxroll ${formatCommandWithScope('run', context.state())}`}`,
+          };
     },
     undo: async (step, failure, context) => {
       if (await isDamageKnownAsUnrelated(step, failure.code, context)) return undefined;

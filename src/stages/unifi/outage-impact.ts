@@ -8,6 +8,7 @@ import { listUpstreamDevices } from '../../model/network/network-device.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkTopology, NodeNetworkLinks } from './topology.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface DeviceOutageImpact {
   /** The nodes that are disconnected from the UniFi network while the device restarts. */
@@ -39,7 +40,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
       nodes: [],
       blocker: {
         why: `cannot tell which nodes are connected to the device: ${nodes.why}`,
-        remedy: 'fix the reported error, then run proxroll check',
+        remedy: rich`fix the reported error, then run ${cmd`proxroll check`}`,
       },
     };
   /**
@@ -82,8 +83,7 @@ function explainUnlistedLinks(nodes: readonly NodeNetworkLinks[], { wired }: Net
   return {
     why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
     // A link on other equipment never appears in the client list, so waiting helps only in the second case.
-    remedy:
-      'restart the device by hand if those links do not run through UniFi devices; otherwise wait until they appear in the UniFi client list, then run proxroll run --stage unifi',
+    remedy: rich`restart the device by hand if those links do not run through UniFi devices; otherwise wait until they appear in the UniFi client list, then run ${cmd`proxroll run --stage unifi`}`,
   };
 }
 
@@ -93,8 +93,7 @@ function losesNetwork({ interfaces }: NodeNetworkLinks, getPartition: GetPartiti
   return parts.length > 0 && !parts.includes(gatewaySide);
 }
 
-const secondLinkFix =
-  'restart the device by hand, or add a second corosync link through another switch and verify it with corosync-cfgtool -s';
+const secondLinkFix = rich`restart the device by hand, or add a second corosync link through another switch and verify it with ${cmd`corosync-cfgtool -s`}`;
 
 function findQuorumRisk(
   nodes: readonly NodeNetworkLinks[],
@@ -146,7 +145,7 @@ function findStorageRisk(
   if (!guests.known)
     return {
       why: `cannot tell which guests would lose access to their disks: ${guests.why}`,
-      remedy: 'make sure that the guests can be listed (pvesh get /cluster/resources), then run proxroll check',
+      remedy: rich`make sure that the guests can be listed (${cmd`pvesh get /cluster/resources`}), then run ${cmd`proxroll check`}`,
     };
   const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
   const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);

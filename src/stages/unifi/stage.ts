@@ -22,6 +22,7 @@ import { restartUnifiDeviceHandler } from './steps/restart.ts';
 import { getDeviceSshHost, readDeviceBoot, formatDevicePowerCycleHint } from './device-ssh.ts';
 import { selectTargets } from '../os-patching/selection/select-targets.ts';
 import type { Cause } from '../../model/run/cause.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 const name = 'unifi';
 const steps = {
@@ -39,7 +40,7 @@ export async function discoverUnifiNetwork(
   runtime: Runtime,
 ): Promise<NetworkTopology | SkipReason> {
   const session = getUnifiControllerSession(controller, runtime);
-  if (session === undefined) return { why: 'the credentials for the controller cannot be read', remedy: 'proxroll config check' };
+  if (session === undefined) return { why: 'the credentials for the controller cannot be read', remedy: cmd`proxroll config check` };
   try {
     await assertUnifiSiteWritable(session);
     return await readNetworkTopology(session, cluster, runtime);
@@ -87,7 +88,10 @@ async function getDeviceSkipReason(
   if (cluster.nodes.some((node) => node.name === title))
     return { why: 'a node of the cluster has the same name', remedy: 'give the device a different name in the configuration' };
   if (device === undefined)
-    return { why: 'the controller has no device with this MAC address', remedy: 'list the available devices: proxroll devices' };
+    return {
+      why: 'the controller has no device with this MAC address',
+      remedy: rich`list the available devices: ${cmd`proxroll devices`}`,
+    };
   if (device.kind === 'power outlet')
     return {
       why: 'the device has power outlets, so a restart could cut power to other devices',
@@ -213,7 +217,7 @@ export const unifiStage: MachinePatchStage = {
       skippedMachines: [selected, ...plans].flatMap(({ skippedMachines }) => skippedMachines),
     };
   },
-  configHintCommand: 'proxroll devices',
+  configHintCommand: cmd`proxroll devices`,
   affectsNodes: true,
   listConfiguredMachines: (config) => listUnifiControllers(config).flatMap(([, { devices }]) => Object.values(devices)),
   readPatchStatus: async (runtime, cluster) => {
@@ -251,6 +255,6 @@ function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: Run
     : {
         code: 'turn.skipped',
         headline: `${failed.node}, a device of the same model, failed earlier in this run`,
-        advice: `check that device, then: proxroll run --stage ${name}`,
+        advice: rich`check that device, then: ${cmd`proxroll run --stage ${name}`}`,
       };
 }

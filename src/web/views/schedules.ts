@@ -8,7 +8,7 @@ import { formatWeekdayDateTime } from '../../report/terminal/time-format.ts';
 import type { WebUiViewData } from '../page-data.ts';
 import type { ScheduleFacts } from '../schedule-facts.ts';
 import { formatAge, renderBadge } from './components.ts';
-import { renderAdvice, renderLabelledAdvice } from '../../report/html/advice.ts';
+import { renderAdvice } from '../../report/html/advice.ts';
 import { formatNextRunNote } from '../../report/status/schedules.ts';
 
 export function renderScheduleList({ rootFacts, nowMs }: WebUiViewData): SafeHtml {
@@ -28,7 +28,7 @@ function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
     ${renderLastRun(schedule, nowMs)}
     ${problems.map(
       ({ kind, text, advice }) =>
-        markup`<p class="note warn"><b>${capitalizeSentence(kind)}:</b> ${renderLabelledAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
+        markup`<p class="note warn"><b>${capitalizeSentence(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
     )}</li>`;
 }
 

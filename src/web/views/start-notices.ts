@@ -9,6 +9,7 @@ import { formatDateTime, formatTimeOfDay } from '../../report/terminal/time-form
 import type { BackgroundRequest, WebUiViewData } from '../page-data.ts';
 import { renderNote } from './components.ts';
 import { renderAdvice, renderAdviceAsSentence } from '../../report/html/advice.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** After the root helper has started the service, systemd may need this long to show it as active. */
 const serviceStartGraceMs = 5000;
@@ -53,7 +54,7 @@ export function renderRequest(data: WebUiViewData): SafeHtml {
   return renderNote(
     'bad',
     'The proxroll service exited without starting a run',
-    renderAdvice('For the reason, run this on the node: journalctl -u proxroll'),
+    renderAdvice(rich`For the reason, run this on the node: ${cmd`journalctl -u proxroll`}`),
     origin,
   );
 }

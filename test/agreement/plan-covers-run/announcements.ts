@@ -54,9 +54,9 @@ export async function sendAdvanceNotice(program: SimulatedProgram): Promise<Anno
   const facts = notice?.facts.filter(({ name }) => name === 'reboots' || name === 'guests down') ?? [];
   const view = 'the advance notice';
   const allFacts = notice?.facts ?? [];
-  const describe = (title: string) => allFacts.flatMap(({ name, value }) => (value.includes(`${title} `) ? name : [])).join('\n');
+  const describe = (title: string) => allFacts.flatMap(({ name, value }) => (String(value).includes(`${title} `) ? name : [])).join('\n');
   // A freeze is no restart, so it must not pass as the announcement of one.
-  const passages = facts.flatMap(({ value }) => value.split('; ')).filter((text) => !text.includes('frozen'));
+  const passages = facts.flatMap(({ value }) => String(value).split('; ')).filter((text) => !text.includes('frozen'));
   return { ...toAnnouncement(view, passages), protection: { view, hasDetails: false, describe } };
 }
 

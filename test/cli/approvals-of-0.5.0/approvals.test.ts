@@ -36,7 +36,7 @@ test('the timer restarts the guest that the approved plan showed, and leaves the
   const program = await restore('approved', await createInstallation());
   program.config = laterConfig;
   let guestsDown: string | undefined;
-  program.onTold = (_receiver, { facts }) => (guestsDown ??= facts.find(({ name }) => name === 'guests down')?.value);
+  program.onTold = (_receiver, { facts }) => (guestsDown ??= facts.find(({ name }) => name === 'guests down')?.value.toString());
   program.nextStartMs = Math.ceil(program.clock.now()) + 3_600_000;
   await program.calls(['notify', 'plan']);
   assert.equal(guestsDown, 'ct 111 (web) may restart');

@@ -41,7 +41,16 @@ for (const [guest, change] of furtherGuests)
     const program = await approvePlan(world);
     change(program);
     const { severity, facts } = await sendNotice(program);
-    assert.deepEqual([severity, facts.find(({ name }) => name === 'left out')?.value.includes(guest)], ['warning', true]);
+    assert.deepEqual(
+      [
+        severity,
+        facts
+          .find(({ name }) => name === 'left out')
+          ?.value.toString()
+          .includes(guest),
+      ],
+      ['warning', true],
+    );
     await runTimer(program);
     assert.deepEqual(readVersions(program, 'pve2', 'nano'), ['2']);
     assert.equal(program.world.log.entries.filter(({ event }) => ['guest.stopped', 'node.down'].includes(event.type)).length, 0);
@@ -58,7 +67,7 @@ for (const [work, config, change] of furtherWork)
     change(program);
     const { outcome, text } = await sendNotice(program);
     assert.match(outcome, /new approval needed/);
-    assert.ok(text.includes(work), text);
+    assert.ok(String(text).includes(work), String(text));
     assert.equal(await runTimer(program), Exit.blocked, program.log);
     assert.ok(program.log.includes(work), program.log);
     assert.equal(program.world.node('pve2').apt.pending.length, 2);

@@ -67,7 +67,7 @@ test('the advice after a cancellation continues with the same schedule', async (
 test('the advance notice gives the reason of the approval', async () => {
   const program = await approveSchedule();
   await program.clock.drive(program.clock.sleep(3_600_000), 7_200_000);
-  assert.match((await sendNotice(program)).text, /^This plan was approved .*, reason: CHG-1\.$/);
+  assert.match(String((await sendNotice(program)).text), /^This plan was approved .*, reason: CHG-1\.$/);
 });
 
 test('withdraws the approval of a schedule that is not configured at the moment, and only once', async () => {

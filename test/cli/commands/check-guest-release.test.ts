@@ -47,7 +47,7 @@ async function check(program: SimulatedProgram, ...args: readonly string[]): Pro
   assert.equal(exit, blocked ? 3 : 0);
   return {
     findings: findings.map(({ severity, evidence }) => `${severity}: ${evidence}`),
-    advice: findings.map(({ advice }) => advice),
+    advice: findings.map(({ advice }) => advice).map(String),
     steps: sequence[0].steps.map(({ where, command }) => (where === 'pve1' ? `node: ${command}` : `guest: ${removeNodeGuard(command)}`)),
   };
 }

@@ -38,7 +38,7 @@ function getLastPause(events: readonly RunEvent[]): Extract<RunEvent, { type: 'r
 }
 
 function getAdvisedResume(events: readonly RunEvent[]): readonly string[] {
-  const [, command] = /proxroll (resume --accept plan\/\w+)/.exec(getLastPause(events).advice) ?? [];
+  const [, command] = /proxroll (resume --accept plan\/\w+)/.exec(String(getLastPause(events).advice)) ?? [];
   assert(command !== undefined, 'the pause offers nothing to accept');
   return command.split(' ');
 }
@@ -114,7 +114,7 @@ for (const argv of [['run'], ['drain', 'pve2']])
     const { code, evidence, advice } = getLastPause(program.events);
     assert.equal(code, 'plan.moved');
     assert.match(evidence, /new: pve2: vm 102 \(db\): shutdown/);
-    assert.match(advice, new RegExp(`^proxroll cancel;.* then: proxroll ${argv.join(' ')}`));
+    assert.match(String(advice), new RegExp(`^proxroll cancel;.* then: proxroll ${argv.join(' ')}`));
     assert.equal(wasStopped(program.events, 102), false);
   });
 

@@ -164,7 +164,7 @@ test('reports an unexpected error as a bug, exits 1, and shows the stack only wi
     formatCliError(bug, options),
     /^proxroll: this is a bug in proxroll\n {4}seen: TypeError: x is undefined\n {4}next: .*\n +proxroll status\n +then .* report/,
   );
-  assert.match(explainError(bug).advice, /report its output to proxroll's maintainers$/);
+  assert.match(String(explainError(bug).advice), /report its output to proxroll's maintainers$/);
   assert.doesNotMatch(formatCliError(bug, options), /error-messages\.test\.ts/);
   assert.match(formatCliError(bug, { ...options, debug: true }), /error-messages\.test\.ts[^]*caused by:\nError: the cause/);
 });

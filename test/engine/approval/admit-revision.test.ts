@@ -75,7 +75,7 @@ test('a pause for a withdrawn update also names on_repository_change', async () 
   const { reason } = await harness.driveToPause(admitRevisedPlan(node({ set: buildPackageSet({ changes: [] }) }), harness.context, 'pve2'));
   assert.equal(reason.headline, 'the pending updates on pve2 have changed since the plan was made');
   assert.equal(reason.evidence, 'added: none; no longer pending: nano=8.4-2');
-  assert.match(reason.advice, /set "on_repository_change: continue", then: proxroll resume; or end the run/);
+  assert.match(String(reason.advice), /set "on_repository_change: continue", then: proxroll resume; or end the run/);
 });
 
 test('journals that a guest which was to migrate live is now shut down, and the hook that this runs', async () => {

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../src/engine/context/step-handler.ts';
 import { PauseError } from '../../../src/model/run/pause.ts';
+import type { RichText } from '../../../src/model/text/rich-text.ts';
 
 const describeTimeout = (node: string): string => `${node} is still upgrading`;
 
 test('builds the pause for a timeout, with fixed advice or advice that names the machine and the retry command', () => {
   for (const [advice, next] of [
     ['wait', 'wait'],
-    [(node: string, retry: string) => `check ${node}, then: ${retry}`, 'check nas, then: proxroll resume'],
+    [(node: string, retry: RichText) => `check ${node}, then: ${retry}`, 'check nas, then: proxroll resume'],
   ] as const) {
     const { code, reason } = createPauseOnTimeoutHandler('upgrade.deadline', describeTimeout, advice)({ node: 'nas' }, 'dpkg runs');
     assert.equal(code, 'upgrade.deadline');

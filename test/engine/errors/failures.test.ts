@@ -48,7 +48,7 @@ for (const [error, code, headline, advice] of transientErrors)
   test(`pauses with ${code} and names the host after ${error.name}`, async () => {
     const pause = convertErrorToPause(error, (await EngineHarness.create()).context);
     assert.deepEqual([pause?.code, pause?.reason.headline, pause?.reason.evidence], [code, headline, error.message]);
-    assert.match(pause?.reason.advice ?? '', advice);
+    assert.match(String(pause?.reason.advice ?? ''), advice);
   });
 
 test('does not blame a host for a query that the stop of the process aborted', async () => {
@@ -113,7 +113,7 @@ for (const [error, why, lift] of skipReasons)
   test(`skips a machine because ${why}`, async () => {
     const reason = await skip(error);
     assert.equal(reason.why, why);
-    assert.match(reason.remedy, lift);
+    assert.match(String(reason.remedy), lift);
   });
 
 test('cuts a message after 300 characters', async () => {

@@ -124,6 +124,6 @@ test('returns the first guest that becomes free', async () => {
 });
 
 test('advises an unlock only outside a backup job', () => {
-  assert.match(formatCause(describeLastingLock(locked)), /on pve1: qm unlock 101$/);
-  assert.doesNotMatch(formatCause(describeLastingLock({ ...locked, isInBackupJob: true })), /unlock/);
+  assert.match(String(formatCause(describeLastingLock(locked))), /on pve1: qm unlock 101$/);
+  assert.doesNotMatch(String(formatCause(describeLastingLock({ ...locked, isInBackupJob: true }))), /unlock/);
 });

@@ -96,8 +96,8 @@ test('finds the minute at which the next window opens, or the present if one is 
 test('advises waiting for the next window only if some window is long enough', async () => {
   const readAdvice = async (...windows: readonly string[]) =>
     findRefusal(await EngineHarness.create({ config: { windows, time_zone: 'UTC' } }), 44 * minuteMs)?.reason.advice ?? '';
-  assert.match(await readAdvice('sun 03:45-04:30'), /or wait: proxroll.timer will resume the run in the next window/);
-  assert.match(await readAdvice('sun 04:00-04:30', 'first saturday 23:30-00:15'), /or wait/);
+  assert.match(String(await readAdvice('sun 03:45-04:30')), /or wait: proxroll.timer will resume the run in the next window/);
+  assert.match(String(await readAdvice('sun 04:00-04:30', 'first saturday 23:30-00:15')), /or wait/);
   assert.equal(
     await readAdvice('sun 04:00-04:30', 'daily 12:00-12:44'),
     'waiting does not help, because the longest window has only 44 min; to continue outside the windows: proxroll resume --now; or make a window longer',
@@ -141,7 +141,7 @@ test('replaces the date in the advice of a run that waits for its window, and le
     { lastRun: { run: 'ours' }, resumesAtMs } as ScheduleStatus,
   ];
   assert.match(
-    withCurrentResumeDate(state, listSchedules(Date.UTC(2026, 2, 15, 11))).paused?.advice ?? '',
+    String(withCurrentResumeDate(state, listSchedules(Date.UTC(2026, 2, 15, 11))).paused?.advice ?? ''),
     /^proxroll.timer will resume the run in the next window, on Sun 2026-03-15 \d\d:\d\d; to continue outside the windows: proxroll resume --now$/,
   );
   assert.equal(

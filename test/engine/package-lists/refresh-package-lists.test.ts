@@ -58,7 +58,7 @@ for (const [headline, host, does, severity, seen] of failures)
       [['packages', host, severity]],
     );
     assert.match(findings[0]?.evidence ?? '', seen);
-    assert.match(findings[0]?.advice ?? '', /apt-get (\S+ )*update$/);
+    assert.match(String(findings[0]?.advice ?? ''), /apt-get (\S+ )*update$/);
   });
 
 test('returns the recent refreshes and those that succeeded, and repeats none', async () => {

@@ -84,7 +84,7 @@ test('refuses the timer a plan that is not approved, and saves it for review', a
   const harness = await createRun(byTimer);
   const verdict = await getRefusal(harness);
   assert.equal(verdict.kind, 'blocked');
-  const [, digest = ''] = /proxroll approve (\w+)$/.exec(verdict.findings[0]?.advice ?? '') ?? [];
+  const [, digest = ''] = /proxroll approve (\w+)$/.exec(String(verdict.findings[0]?.advice ?? '')) ?? [];
   assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.nodePlans.length, 3);
 });
 
@@ -147,7 +147,7 @@ for (const [began, scope, advice] of restarts)
       admit(harness, operator, { config: { ...harness.runtime.config, ...withScope(scope) } }),
     );
     assert.deepEqual(
-      [code, reason.headline, reason.advice.replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
+      [code, reason.headline, String(reason.advice).replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
       ['plan.moved', 'the cluster has changed since plan 0123456789ab was approved', `proxroll cancel; ${advice}`, []],
     );
   });

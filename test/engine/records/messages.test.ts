@@ -67,7 +67,7 @@ test('a repeated refusal is reported once, weekly, and when the schedule runs ag
   await site.passNights(8);
   site.program.world.addGuest(110, buildContainer('wiki'));
   await site.passNights(2);
-  assert.match(site.messages.at(-1)?.facts.find(({ name }) => name === 'resolved')?.value ?? '', /^schedule nightly, not started/);
+  assert.match(String(site.messages.at(-1)?.facts.find(({ name }) => name === 'resolved')?.value ?? ''), /^schedule nightly, not started/);
   assert.deepEqual(takeMessages(site), ['2 blocked error', '9 problems error', '10 finished info']);
 });
 

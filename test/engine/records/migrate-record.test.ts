@@ -29,7 +29,7 @@ for (const [when, files] of Object.entries(states))
       [7],
     );
     assert.deepEqual(
-      [...new Set(problems[0]?.remedy?.match(/pct restore \S+ \S+2026_03_\d\d/g))],
+      [...new Set(problems[0]?.remedy?.toString()?.match(/pct restore \S+ \S+2026_03_\d\d/g))],
       ['pct restore NEW_VMID usb:backup/vzdump-lxc-110-2026_03_07'],
     );
     assert.equal(records[0]?.patchDates?.failed, true);

@@ -6,7 +6,7 @@ import { container, installUnattended, newKernel } from './unattended-site.ts';
 const nodes = { pve1: {}, pve2: { newKernel }, pve3: { newKernel } };
 
 function listEndings(events: readonly RunEvent[]): readonly string[] {
-  return events.flatMap((event) => (event.type === 'run.abandoned' ? [event.postponed?.code ?? '', ...event.outstanding] : []));
+  return events.flatMap((event) => (event.type === 'run.abandoned' ? [event.postponed?.code ?? '', ...event.outstanding] : [])).map(String);
 }
 
 test('a hold lets the node in progress finish, and ends the run before the next', async () => {

@@ -26,7 +26,7 @@ for (const [name, now, lastActive, expected] of [
 
 test('the command for a missed start works outside its windows', () => {
   const commands = ['free', 'bound'].map(
-    (name) => describeMissedStart({ name, dueAtMs: at('03:00') }, '', config).finding.advice.split(': ')[1],
+    (name) => String(describeMissedStart({ name, dueAtMs: at('03:00') }, '', config).finding.advice).split(': ')[1],
   );
   assert.deepEqual(commands, ['proxroll run --schedule free', 'proxroll run --schedule bound --now']);
 });

@@ -60,7 +60,7 @@ function summarize(decision: RunStartDecision): readonly (string | undefined)[] 
 
 function getDigestToApprove(decision: RunStartDecision): string {
   assert.equal(decision.kind, 'blocked');
-  return /proxroll approve (\w+)$/.exec(decision.findings.at(-1)?.advice ?? '')?.[1] ?? assert.fail('no digest is offered');
+  return /proxroll approve (\w+)$/.exec(String(decision.findings.at(-1)?.advice ?? ''))?.[1] ?? assert.fail('no digest is offered');
 }
 
 test('lets an operator begin after one check, bound to the requested plan, and leaves a pending request alone', async () => {

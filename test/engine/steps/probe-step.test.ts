@@ -84,7 +84,10 @@ async function listWarnings(silentS: number, script: Script): Promise<readonly s
   const subject = await ScriptedStep.plan({ pollMs: 20_000, probe: ({ atS }) => (atS < silentS ? failToConnect() : done), ...script });
   assert.deepEqual(await subject.execute(), ['done', silentS]);
   assert.deepEqual(subject.harness.context.state().warnings, []);
-  return subject.harness.listEvents('warned').map(({ headline, advice, takesBack }) => (takesBack === undefined ? advice : headline));
+  return subject.harness
+    .listEvents('warned')
+    .map(({ headline, advice, takesBack }) => (takesBack === undefined ? advice : headline))
+    .map(String);
 }
 
 // Writing the start of the step to the journal takes 5 ms of its ten minutes.

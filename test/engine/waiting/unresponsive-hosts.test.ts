@@ -33,7 +33,7 @@ for (const [error, headline, advice] of cases)
     const { code, reason, cause } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
     assert.equal(code, 'host.silent');
     assert.match(reason.headline, headline);
-    assert.match(reason.advice, advice);
+    assert.match(String(reason.advice), advice);
     assert.equal(reason.evidence, error.message);
     assert.equal(cause, error);
   });
@@ -151,5 +151,5 @@ test('warns about an error once it has persisted for five minutes', () => {
     headline: 'no progress for 5 min: no HA status',
     advice: 'investigate the error; the run will pause if the error persists for another 10 min',
   });
-  assert.match(createStuckWarning('pve2', 'no HA status', 300_000, Infinity)?.advice ?? '', /will wait until the error clears$/);
+  assert.match(String(createStuckWarning('pve2', 'no HA status', 300_000, Infinity)?.advice ?? ''), /will wait until the error clears$/);
 });

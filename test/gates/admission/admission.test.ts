@@ -141,7 +141,10 @@ test('takes the origin of a resumed run from its journal', () => {
 test('repeats the targets of a plan in the advice to review it', () => {
   const targets = { requested: ['tag:web'], nodes: [], machines: [], unpatchedGuests: [] };
   const verdict = decide({ config: approvedPlans, findings: [], plan: { ...plan, targets } });
-  assert.match(verdict.kind === 'blocked' ? (verdict.findings[0]?.advice ?? '') : '', /^review the plan: proxroll plan tag:web; then/);
+  assert.match(
+    String(verdict.kind === 'blocked' ? (verdict.findings[0]?.advice ?? '') : ''),
+    /^review the plan: proxroll plan tag:web; then/,
+  );
 });
 
 test('says how to approve, and what has changed since an approval', () => {

@@ -110,18 +110,20 @@ for (const [what, storages, advice] of [
 test('advises a backup to a nearly full storage only if there is no other', () => {
   const full = { ...nfs, capacity: { totalBytes: 1e11, freeBytes: 5e8 } };
   const advise = (...rows: readonly (typeof nfs)[]): string =>
-    formatBackupAdvice('missing', [guest(101)], { storages: knownValue(rows), tasks: knownValue([]) });
+    String(formatBackupAdvice('missing', [guest(101)], { storages: knownValue(rows), tasks: knownValue([]) }));
   assert.equal(advise(full, { ...local, storage: 'usb' }), 'on pve1: vzdump 101 --storage usb');
   assert.equal(advise(full), 'on pve1: vzdump 101 --storage nfs');
 });
 
 test('advises a backup to the storage that is to be repaired, rather than to the root file system', () => {
   const advise = (listing: { readonly storage: string; readonly node?: string }): string =>
-    formatBackupAdvice('unknown', [guest(101)], {
-      storages: knownValue([local, { ...nfs, available: false }]),
-      tasks: knownValue([]),
-      backupListings: [{ ...listing, backups: unknownValue('it is not available') }],
-    });
+    String(
+      formatBackupAdvice('unknown', [guest(101)], {
+        storages: knownValue([local, { ...nfs, available: false }]),
+        tasks: knownValue([]),
+        backupListings: [{ ...listing, backups: unknownValue('it is not available') }],
+      }),
+    );
   assert.equal(
     advise({ storage: 'nfs' }),
     'make that storage available; if there is still no recent backup, make one on pve1: vzdump 101 --storage nfs',

@@ -175,7 +175,7 @@ test('warns before the upgrade that the run will pause', () => {
 test('advises cancelling a trial before pinning the running kernel', () => {
   const [found] = assess({ dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) }, { nextKernel: next });
   assert.match(
-    found?.advice ?? '',
+    String(found?.advice ?? ''),
     /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve && proxmox-boot-tool refresh;/,
   );
 });

@@ -323,7 +323,7 @@ test('shows every migration of a guest and its maximum downtime', () => {
 test('shows the undo command of an active temporary change and the time of an undone one', () => {
   const paused = report(untilPaused);
   assert.equal(paused.totals.unrevertedChanges, 2);
-  assert.match(paused.temporaryChanges[0]?.byHand ?? '', /node-maintenance disable pve2/);
+  assert.match(String(paused.temporaryChanges[0]?.byHand ?? ''), /node-maintenance disable pve2/);
   assert.deepEqual(
     report(untilFinished).temporaryChanges.map((temporaryChange) => [temporaryChange.returnedAtMs, temporaryChange.byHand]),
     [

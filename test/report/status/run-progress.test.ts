@@ -29,7 +29,7 @@ test('estimates the plan and the run alike, although a long step of a guest has 
 
 test('names a node once while several of its steps are in progress', () => {
   const state = toRunState([...untilReboot, start(201, 'pve/pve2/maintenance-off'), start(202, 'pve/pve2/return')]);
-  assert.match(formatCurrentRunActivity(state, at(210)), /^pve2: waiting for /);
+  assert.match(String(formatCurrentRunActivity(state, at(210))), /^pve2: waiting for /);
   assert.match(formatSystemdStatusLine(state), / on pve2$/);
 });
 

@@ -11,10 +11,10 @@ const reverted = { type: 'change.reverted', change } as const;
 const report = (...outstanding: string[]) => ({ type: 'run.abandoned', outstanding }) as const;
 
 for (const [situation, events, isAllowed] of [
-  ['that the report lists', [made, report(formatUnrevertedChange(change))], true],
+  ['that the report lists', [made, report(String(formatUnrevertedChange(change)))], true],
   ['that the report omits', [made, report()], false],
-  ['if the report lists only that of another node', [made, report(formatUnrevertedChange({ ...change, node: 'pve22' }))], false],
-  ['that is journaled as released after the report', [made, report(formatUnrevertedChange(change)), reverted], false],
+  ['if the report lists only that of another node', [made, report(String(formatUnrevertedChange({ ...change, node: 'pve22' })))], false],
+  ['that is journaled as released after the report', [made, report(String(formatUnrevertedChange(change))), reverted], false],
 ] as const)
   test(`${isAllowed ? 'accepts' : 'rejects'} a blocked LRM ${situation}`, async () => {
     const { history } = await runInlineScenario(

@@ -132,7 +132,7 @@ test('reads the targets of a real Prometheus and their health', async () => {
   const reached = { kind: 'node', name: 'vm', addresses: ['127.0.0.1', '192.0.2.5'], isOnPrometheusHost: true } as const;
   assert.equal(findPrometheusScrapeProblem({ ...reached, port: 9100 }, targets), undefined);
   assert.match(
-    findPrometheusScrapeProblem({ ...reached, port: 9101 }, targets)?.remedy ?? '',
+    String(findPrometheusScrapeProblem({ ...reached, port: 9101 }, targets)?.remedy ?? ''),
     /scrape_configs.*targets: \['127\.0\.0\.1:9101'\]/,
   );
   // For Prometheus, localhost is a different machine.

@@ -33,7 +33,7 @@ const closed: readonly (readonly [message: string, lift: RegExp])[] = [
 for (const [message, lift] of closed)
   test(`explains how to grant access to an inaccessible machine: ${message}`, () => {
     assert.match(
-      suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${message}` }) ?? '',
+      String(suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${message}` }) ?? ''),
       lift,
     );
   });

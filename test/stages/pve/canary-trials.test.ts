@@ -91,7 +91,7 @@ test('keeps a bad version from the other nodes if the node of the canary already
 expect: { run: paused, pause: canary.failed, nodes: { pve1: { packages-pending: 1 }, pve3: { packages-pending: 1 } } }`);
   const [pause] = listPauses(result);
   assert.match(
-    pause?.advice ?? '',
+    String(pause?.advice ?? ''),
     /^to go back, install the previous pve-qemu-kvm on pve2 with apt, .*: proxroll reject pve-qemu-kvm 10\.2\.1-1; /,
   );
   assert.match(result.history.printed, /"isInstalledByHand":true/);

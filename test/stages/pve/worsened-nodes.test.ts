@@ -114,7 +114,7 @@ test('offers the repair, the rollback and the acceptance as alternatives', async
   const result = await run(`due: [pve2, pve3]
 do: [{ when: pve/pve2/drain started, node: pve3, loses-interface: eno1 }]
 expect: { run: paused, nodes: { pve2: { packages-pending: 11 } } }`);
-  assert.deepEqual(listPauses(result)[0]?.advice.split('; '), [
+  assert.deepEqual(listPauses(result)[0]?.advice.toString().split('; '), [
     'fix the problems listed above, then: proxroll resume',
     'or, to keep that kernel off all nodes: proxroll rollback pve3',
     'or accept this finding for one run: add --accept pve3/interface/eno1 to proxroll resume',

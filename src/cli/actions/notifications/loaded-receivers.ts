@@ -13,6 +13,7 @@ import {
   type HtmlRunReportLoader,
   type NotificationTransports,
 } from '../../../notifications/delivery.ts';
+import { replaceInText } from '../../../model/text/rich-text.ts';
 
 export interface NotificationReceiverSet {
   /** Messages use this name for the local node until the cluster has been discovered. */
@@ -62,7 +63,7 @@ export function createNotificationReceiverSet(
 export function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
   const { outcome, text, facts, brief } = message;
   const briefField = brief === undefined ? {} : { brief: redactDeep(brief, redact) };
-  return { ...message, outcome: redact(outcome), text: redact(text), facts: redactDeep(facts, redact), ...briefField };
+  return { ...message, outcome: redact(outcome), text: replaceInText(text, redact), facts: redactDeep(facts, redact), ...briefField };
 }
 
 /** Tests the connection to each notification receiver, and returns every problem with its position in the configuration file. */

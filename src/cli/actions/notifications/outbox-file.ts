@@ -9,6 +9,7 @@ import type { Redact } from '../../../model/text/redact.ts';
 import type { Outbox, OutboxEntry } from '../../../notifications/outbox.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { redactMessage } from './loaded-receivers.ts';
+import { addCommandRanges, restoreCommands, richTextSchema } from '../../../model/text/command-ranges.ts';
 
 const outboxPath = 'outbox.json';
 
@@ -17,7 +18,7 @@ const stepSchema = z
   .transform(({ text, command }) => ({ text, ...omitUndefined({ command }) }));
 
 const factSchema = z
-  .object({ name: z.string(), value: z.string(), steps: z.array(stepSchema).optional() })
+  .object({ name: z.string(), value: richTextSchema, steps: z.array(stepSchema).optional() })
   .transform(({ steps, ...fact }) => ({ ...fact, ...omitUndefined({ steps }) }));
 
 /** The fields that only select the receivers are no longer needed. */
@@ -29,7 +30,7 @@ const messageSchema = z
     host: z.string(),
     atMs: z.number(),
     outcome: z.string(),
-    text: z.string(),
+    text: richTextSchema,
     facts: z.array(factSchema),
     run: z
       .string()
@@ -53,10 +54,12 @@ export function createOutbox(ports: Pick<Ports, 'store' | 'clock'>, redact: Reda
   const { store } = ports;
   // A damaged entry does not cost the others.
   const read = async (): Promise<readonly OutboxEntry[]> =>
-    ((await readJsonFile(store, outboxPath, z.array(z.unknown()))) ?? []).flatMap((entry) => entrySchema.safeParse(entry).data ?? []);
+    ((await readJsonFile(store, outboxPath, z.array(z.unknown()))) ?? []).flatMap(
+      (entry) => entrySchema.safeParse(restoreCommands(entry)).data ?? [],
+    );
   const write = (entries: readonly OutboxEntry[]): Promise<void> => {
     const redacted = entries.map((entry) => ({ ...entry, message: redactMessage(entry.message, redact) }));
-    return entries.length === 0 ? store.remove(outboxPath) : store.write(outboxPath, `${JSON.stringify(redacted)}\n`);
+    return entries.length === 0 ? store.remove(outboxPath) : store.write(outboxPath, `${JSON.stringify(redacted.map(addCommandRanges))}\n`);
   };
   const reportFailure = (error: unknown): false => {
     onError(error);

@@ -8,7 +8,7 @@ import { triggerRequiresPlanApproval } from '../../../gates/admission/admission.
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { defaultScheduleName, formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
 import { getHoldUpAdvice } from '../../../model/schedules/schedule-status.ts';
-import { parseAdviceSteps } from '../../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../../model/text/advice-steps.ts';
 import type { Alert } from '../../../notifications/alerts.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../../../report/terminal/time-format.ts';
 import { getFindingKey } from './news-filter.ts';
@@ -17,6 +17,7 @@ import { readNextAttempt, type NextAttempt } from '../../../engine/schedules/nex
 import { readLastStartAttempt } from '../../../engine/stored-runs/last-start.ts';
 import { applyRunSpec } from '../../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../../model/run/run-spec.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -40,7 +41,7 @@ async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | u
   const run = describePausedRun(stored.state);
   if (run === undefined || paused === undefined) return undefined;
   const detail = `the reason on ${formatDateTime(paused.atMs)} was: ${paused.headline}`;
-  return { ...alert, detail, steps: parseAdviceSteps(getHoldUpAdvice(run)) };
+  return { ...alert, detail, steps: toAdviceSteps(getHoldUpAdvice(run)) };
 }
 
 /** A schedule whose blocker is gone, or shows only at a real start, has still not done its work. */
@@ -51,7 +52,7 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
   const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;
   if (blocker !== undefined) {
     const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
-    return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: parseAdviceSteps(blocker.advice) };
+    return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: toAdviceSteps(blocker.advice) };
   }
   if (await wasApprovedTooLate(runtime, alert, next)) return undefined;
   return {
@@ -79,7 +80,7 @@ async function listBlockers(base: Runtime, schedule: string): Promise<readonly F
   const blockers = findings.filter((finding) => isBlockingFinding(finding) && finding.check !== 'window');
   if (!triggerRequiresPlanApproval({ kind: 'timer' }, runtime.config) || (await readApproval(runtime.ports.store, schedule)) !== undefined)
     return blockers;
-  const advice = `review the plan and approve it: proxroll approve${formatScheduleOption(schedule)}`;
+  const advice = rich`review the plan and approve it: ${cmd`proxroll approve${formatScheduleOption(schedule)}`}`;
   return [
     ...blockers,
     { check: 'approval', severity: 'blocker', subject: 'cluster', headline: 'no plan is approved', evidence: '', advice },

@@ -25,6 +25,7 @@ import { listProblemsIgnoredAfterResume } from '../../commands/resume.ts';
 import { describeWithdrawal, withdrawApproval } from '../../withdraw-approval.ts';
 import type { CliSession } from '../../session.ts';
 import { findBlockingRun, findCurrentRun, readRunToResume } from '../../unfinished-run.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -107,7 +108,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     holds.some((hold) => hold.known && hold.node === undefined && isHoldActive(hold.text, ms));
   return {
     holds: holds.map((hold) =>
-      hold.known ? formatHoldStatus(hold) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
+      hold.known ? String(formatHoldStatus(hold)) : `cannot reach ${hold.node ?? 'any node'} to check whether it is on hold`,
     ),
     isClusterOnHold: isClusterHeldAt(atMs),
     ...(next !== undefined && isClusterHeldAt(next.startsMs) ? { isNextRunOnHold: true } : {}),
@@ -269,7 +270,7 @@ async function assertNoManualHold(session: CliSession): Promise<void> {
   throw new CommandRefusedError(
     what,
     toSingleLine(formatHoldSummary(manualHold.text)),
-    `to release it, run this on the node: rm ${manualHold.path}`,
+    rich`to release it, run this on the node: ${cmd`rm ${manualHold.path}`}`,
   );
 }
 

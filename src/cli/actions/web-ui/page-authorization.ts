@@ -9,6 +9,7 @@ import type { WebUiProcessDependencies } from '../../interfaces.ts';
 import { explainError } from '../../errors/error-messages.ts';
 import type { CliSession } from '../../session.ts';
 import { findCurrentRun } from '../../unfinished-run.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** Verifies the Proxmox VE login ticket, and calls `perform` on behalf of that user if the user has the required privileges. */
 export async function performWebUiActionIfAuthorized(
@@ -77,6 +78,6 @@ function redactAnswer(
   return {
     refused: 'proxroll refused the request',
     evidence: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
-    advice: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+    advice: rich`reload the page, or ask an administrator to read: ${cmd`journalctl -u "proxroll-page-act@*"`}`,
   };
 }

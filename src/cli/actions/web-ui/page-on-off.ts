@@ -13,6 +13,7 @@ import { resolveHostnameQuery } from '../../../stages/pve/clients/boot/next-boot
 import type { WebUiStatus } from '../../interfaces.ts';
 import { CommandRefusedError } from '../../errors/errors.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** The web UI gets this long to respond, because its first start can be slow while the program is read from disk. */
 const pageStartTimeoutMs = 60_000;
@@ -32,7 +33,7 @@ export async function readWebUiStatus(localShell: HostShell, configuredUrl: stri
  * @throws CommandRefusedError if the web UI does not work, after disabling it again.
  */
 export async function enableAndVerifyWebUi(localShell: HostShell, http: HttpClient, configuredUrl: string): Promise<WebUiStatus> {
-  const next = 'check the log: journalctl -b -u "proxroll-page*"; then repeat the command';
+  const next = rich`check the log: ${cmd`journalctl -b -u "proxroll-page*"`}; then repeat the command`;
   try {
     await enableWebUi(localShell);
   } catch (error) {
@@ -41,7 +42,7 @@ export async function enableAndVerifyWebUi(localShell: HostShell, http: HttpClie
     throw new CommandRefusedError(
       'the web UI could not be enabled',
       error.message,
-      `check whether another program uses port ${webUiPort}: ss -ltnp; ${next}`,
+      rich`check whether another program uses port ${webUiPort}: ${cmd`ss -ltnp`}; ${next}`,
     );
   }
   const failure = await probePage(http, `https://127.0.0.1:${webUiPort}`);

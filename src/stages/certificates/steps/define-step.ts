@@ -9,6 +9,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { CertificateTargetError, type CertificateTarget } from '../targets/target.ts';
 import { openCertificateTarget } from '../served-certificates.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface CertificateStepInput {
   readonly step: MachineStep;
@@ -34,7 +35,7 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
   what: string,
   { remember, run, satisfied }: CertificateStepDefinition<R>,
 ): MachineStepHandler {
-  const createFailure = (step: MachineStep, evidence: string, advice: string): PauseError => {
+  const createFailure = (step: MachineStep, evidence: string, advice: RichText): PauseError => {
     return new PauseError('certificate.failed', { headline: `${step.node} ${what}`, evidence, advice });
   };
   const withTarget = async <T>(step: MachineStep, context: RunContext, action: (input: CertificateStepInput) => Promise<T>): Promise<T> => {
@@ -60,7 +61,7 @@ export function defineCertificateStep<R extends StepCrashRecoveryData>(
     run: (step, memo, context) => withTarget(step, context, (input) => run(input, memo)),
     probe: (step, memo, context) => withTarget(step, context, (input) => satisfied(input, memo)),
     pollMs: 2000,
-    onTimeout: (step, evidence, advice = 'fix the problem, then run: proxroll run --stage certificates') => {
+    onTimeout: (step, evidence, advice = rich`fix the problem, then run: ${cmd`proxroll run --stage certificates`}`) => {
       const { code, reason } = createFailure(step, evidence, advice);
       return { code, reason };
     },

@@ -21,6 +21,7 @@ import { resolveHostAddress } from './file-target.ts';
 import { resolveCertificateHost, getLocalNodeShell, type CertificateHostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** New keys are kept in this folder on the local node until they are uploaded. */
 const stagingFolder = '/var/lib/proxroll/certificates';
@@ -70,7 +71,7 @@ export async function openProxyManagerTarget(
     // The key pair is checked first, because nginx cannot start with a key that does not match, which would take all of its sites down.
     const problem = findKeyPairProblem(pair.key, pair.certificate);
     if (problem !== undefined)
-      throw new CertificateTargetError(problem, 'create a new key and certificate: proxroll run --stage certificates --renew');
+      throw new CertificateTargetError(problem, rich`create a new key and certificate: ${cmd`proxroll run --stage certificates --renew`}`);
     await manager.uploadCertificate(id, pair);
   };
   return {
@@ -87,7 +88,7 @@ export async function openProxyManagerTarget(
         await runQuery(hostShell, privateKeyQuery(files, 'next')),
       ];
       if (key === undefined)
-        throw new CertificateTargetError('the newly generated key file is missing', 'proxroll run --stage certificates');
+        throw new CertificateTargetError('the newly generated key file is missing', cmd`proxroll run --stage certificates`);
       const id = entry?.id ?? (await manager.createCertificate(name));
       const before = await manager.getKeyPair(id);
       if (before !== undefined && !isSameCertificate(before.certificate, certificate)) await savePreviousKeyPair(hostShell, files, before);
@@ -160,7 +161,7 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   if (tested.exitCode !== 0)
     throw new CertificateTargetError(
       `the nginx configuration test failed: ${summarizeCommandOutput(tested)}`,
-      `fix the configuration, then test it: docker exec ${posixQuote(container)} nginx -t`,
+      rich`fix the configuration, then test it: ${cmd`docker exec ${posixQuote(container)} nginx -t`}`,
     );
   const reloaded = await hostShell.shell.run(
     hostShell.host,
@@ -169,7 +170,7 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   if (reloaded.exitCode !== 0)
     throw new CertificateTargetError(
       `nginx failed to reload: ${summarizeCommandOutput(reloaded)}`,
-      `check the container log: docker logs ${posixQuote(container)}`,
+      rich`check the container log: ${cmd`docker logs ${posixQuote(container)}`}`,
     );
 }
 

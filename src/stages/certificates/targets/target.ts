@@ -2,6 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ServerAddress } from '../../../ports/net.ts';
 import type { TlsKeyPairPaths } from '../clients/key-files.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 export interface CertificateTarget {
   /** The host on which the new private key is generated. */
@@ -36,7 +37,7 @@ export class CertificateTargetError extends Error {
   override readonly name = 'Misplaced';
   constructor(
     readonly why: string,
-    readonly advice: string,
+    readonly advice: RichText,
   ) {
     super(why);
   }

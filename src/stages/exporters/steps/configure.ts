@@ -12,6 +12,7 @@ import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { getExporterFilesToWrite, exporterRunsWithConfiguredFlags } from '../exporter-state.ts';
 import { assertExporterPortFree } from './install.ts';
 import { resolveHostAndReadExporterState, type ExporterWithHostShell } from './locate.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export const exporterConfigStepDefaults = {
   deadlineKeys: ['maintenance'],
@@ -63,7 +64,7 @@ export const configureExporterHandler: MachineStepHandler = {
   onTimeout: createPauseOnTimeoutHandler(
     'rejoin.deadline',
     (node, inTime) => `${node} could not be configured${inTime}`,
-    'check the service on that machine, then: proxroll run --stage exporters',
+    rich`check the service on that machine, then: ${cmd`proxroll run --stage exporters`}`,
   ),
 };
 

@@ -32,6 +32,7 @@ import {
 } from '../../debian/systemd-job.ts';
 import { findExporterPortConflict } from '../exporter-state.ts';
 import { resolveHostAndReadExporterState, resolveExporterHostShell, type ExporterWithHostShell } from './locate.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 const refreshListsHandler = createAptRefreshHandler();
 
@@ -106,13 +107,13 @@ export const installExporterHandler: MachineStepHandler = {
     throw new PauseError('upgrade.failed', {
       headline: `${getExporterPackageName(id.kind)} could not be installed on ${id.on}`,
       evidence: state.cause,
-      advice: `on ${id.on}: ${formatDpkgRepairCommands('')}; then: proxroll run --stage exporters`,
+      advice: rich`on ${id.on}: ${formatDpkgRepairCommands('')}; then: ${cmd`proxroll run --stage exporters`}`,
     });
   },
   onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
     (node, inTime) => `the installation of ${node} did not finish${inTime}`,
-    'check what apt is doing on that machine, then: proxroll run --stage exporters',
+    rich`check what apt is doing on that machine, then: ${cmd`proxroll run --stage exporters`}`,
   ),
 };
 
@@ -135,7 +136,7 @@ function createUnfinishedPackagesPause({ on }: ExporterWithHostShell['id'], audi
   return new PauseError('upgrade.failed', {
     headline: `the exporter was not installed, because dpkg on ${on} has partially installed packages`,
     evidence: formatDpkgAudit(audit),
-    advice: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
+    advice: rich`on ${on}: ${formatDpkgRepairCommands(audit)}; then: ${cmd`proxroll run --stage exporters`}`,
   });
 }
 

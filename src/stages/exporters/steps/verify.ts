@@ -17,6 +17,7 @@ import {
   type ExporterEndpoint,
 } from '../scrape-status.ts';
 import { resolveHostAndReadExporterState, type ExporterWithHostShell } from './locate.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
 /** Verification gives up once it has seen the same problem for this long, because the problem is then unlikely to go away. */
@@ -61,7 +62,7 @@ export const verifyExporterHandler: MachineStepHandler = {
     throw new PauseError('rejoin.deadline', {
       headline: `${step.node} is not working`,
       evidence: `${problem}${await readLastLogLine(hostShell, id, state)}`,
-      advice: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
+      advice: rich`on ${id.on}: ${cmd`journalctl -u ${getExporterPackageName(id.kind)}`}`,
     });
   },
   onTimeout: describeExporterTimeout,
@@ -69,7 +70,9 @@ export const verifyExporterHandler: MachineStepHandler = {
 
 export function describeExporterTimeout({ node, exporter }: MachineStep, evidence: string): ReturnType<MachineStepHandler['onTimeout']> {
   const advice =
-    exporter === undefined ? 'check the exporter service' : `on ${exporter.on}: systemctl status ${getExporterPackageName(exporter.kind)}`;
+    exporter === undefined
+      ? 'check the exporter service'
+      : rich`on ${exporter.on}: ${cmd`systemctl status ${getExporterPackageName(exporter.kind)}`}`;
   return { code: 'rejoin.deadline', reason: { headline: `${node} is not working`, evidence, advice } };
 }
 
@@ -110,7 +113,12 @@ export const verifyPrometheusScrapeHandler: MachineStepHandler = {
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
       if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, evidence: targets.why };
-      return succeedWithWarning(step, targets.why, 'check that Prometheus is running, then: proxroll plan --stage exporters', context);
+      return succeedWithWarning(
+        step,
+        targets.why,
+        rich`check that Prometheus is running, then: ${cmd`proxroll plan --stage exporters`}`,
+        context,
+      );
     }
     const endpoint = getEndpoint(id, state, context);
     const ownTargets = findTargetsOfExporter(endpoint, targets.all);
@@ -138,7 +146,12 @@ function getEndpoint(id: ExporterWithHostShell['id'], state: ExporterState, { ru
 }
 
 /** A problem on the Prometheus side is only a warning, because the exporter itself works. */
-async function succeedWithWarning({ node }: MachineStep, headline: string, advice: string, context: RunContext): Promise<StepProbeResult> {
+async function succeedWithWarning(
+  { node }: MachineStep,
+  headline: string,
+  advice: RichText,
+  context: RunContext,
+): Promise<StepProbeResult> {
   await context.record({ type: 'warned', subject: node, headline, advice });
   return { yes: true, detail: 'not scraped by Prometheus yet' };
 }

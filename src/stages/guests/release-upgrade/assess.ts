@@ -18,6 +18,7 @@ import type { GuestHostFacts } from './inspect-host.ts';
 import { listKnownHazards } from './known-hazards.ts';
 import { checkGuestPackages } from './package-checks.ts';
 import { buildRemainingSteps, buildUpgradeSteps } from './steps.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 interface GuestAssessmentInput {
   readonly guest: GuestFacts;
@@ -40,9 +41,9 @@ export function assessGuestRelease(input: GuestAssessmentInput): GuestReleaseAss
   const title = formatGuestTitle(guest);
   const command = `${formatGuestReleaseCheck(guest.vmid)} ${posixQuoteAll(globalArgs)}`.trimEnd();
   const toFinding = (problem: ReleaseProblem): Finding => {
-    const advice = problem.severity === 'unknown' ? `fix the cause, then: ${command}` : problem.advice;
+    const advice = problem.severity === 'unknown' ? rich`fix the cause, then: ${cmd`${command}`}` : problem.advice;
     // An id for `--accept` begins with the VMID, because the title has spaces.
-    return { ...applyAcceptance({ ...problem, advice, subject: `${guest.vmid}` }, acceptedIds, command), subject: title };
+    return { ...applyAcceptance({ ...problem, advice, subject: `${guest.vmid}` }, acceptedIds, cmd`${command}`), subject: title };
   };
   const findings = [...input.runFindings, ...listProblems(input).map(toFinding)];
   const blocked = findings.some(isBlockingFinding);

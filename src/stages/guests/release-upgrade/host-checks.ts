@@ -7,6 +7,7 @@ import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { buildUnknownProblem, type ReleaseProblem } from '../../pve/release-upgrade/problems.ts';
 import type { GuestHostFacts, UpgradeCopy } from './inspect-host.ts';
 import { listBackupOmissions } from '../../../model/plan/protection.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 const check = 'release-host';
 
@@ -50,7 +51,7 @@ function checkContainerTools({ name, host }: NodeFacts, guest: GuestFacts): read
       headline: `${name} ${version === undefined ? 'may' : 'would'} refuse to start a container with Debian 13`,
       evidence:
         version === undefined ? 'its version of pve-container is unknown' : `it has pve-container ${version}, and needs ${required}`,
-      advice: version === undefined ? `make sure that ${name} can be reached` : `patch it first: proxroll run ${name}`,
+      advice: version === undefined ? `make sure that ${name} can be reached` : rich`patch it first: ${cmd`proxroll run ${name}`}`,
       ...(name === guest.node ? {} : { key: { kind: 'package-versions', names: [name] } }),
     },
   ];
@@ -66,7 +67,7 @@ function checkNesting({ node, vmid }: GuestFacts, features: GuestHostFacts['feat
       severity: 'blocker',
       headline: "Debian 13's journal and other services may fail to start in a container without nesting",
       evidence: "nesting is off; it exposes the node's /proc and /sys, which is a risk above all in a privileged container",
-      advice: `on ${node}: pct set ${vmid} --features ${wanted}; then restart the container`,
+      advice: rich`on ${node}: ${cmd`pct set ${vmid} --features ${wanted}`}; then restart the container`,
       key: { kind: 'nesting', names: [] },
     },
   ];

@@ -14,6 +14,7 @@ import { checkHolds } from '../../pve/release-upgrade/node-checks.ts';
 import { buildUnknownProblem, type ReleaseProblem } from '../../pve/release-upgrade/problems.ts';
 import { checkKeptBack } from '../../pve/release-upgrade/source-checks.ts';
 import type { GuestBeforeUpgrade } from './inspect-guest.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type PackageFacts = Pick<GuestBeforeUpgrade, 'installed' | 'manual' | 'held' | 'dpkgAudit' | 'trial' | 'fileSystems'>;
 
@@ -79,7 +80,7 @@ function checkPhpPackages({ manual, installed }: PackageFacts, { removals, chang
   const lost = removals.filter((name) => name.includes('php8.2') && manual.includes(name) && !present.has(getSuccessor(name)));
   if (lost.length === 0) return [];
   const headline = 'the upgrade removes parts of PHP 8.2 without installing them for 8.4';
-  const advice = `after the upgrade: apt-get install ${lost.map(getSuccessor).join(' ')}`;
+  const advice = rich`after the upgrade: ${cmd`apt-get install ${lost.map(getSuccessor).join(' ')}`}`;
   return [{ check: 'release-applications', severity: 'warning', headline, evidence: formatList(lost), advice }];
 }
 
@@ -100,6 +101,7 @@ function checkFreeSpace(fileSystems: readonly FileSystemFacts[], sizes: UpgradeS
       severity: 'blocker',
       headline: `the file system ${mountPoint} has too little space for the upgrade`,
       evidence: `${formatBytes(freeBytes)} free, and ${formatBytes(bytes)} needed`,
-      advice: mountPoint === '/boot' ? 'remove old kernels, or enlarge it' : 'enlarge its disk, or free up space: apt-get clean',
+      advice:
+        mountPoint === '/boot' ? 'remove old kernels, or enlarge it' : rich`enlarge its disk, or free up space: ${cmd`apt-get clean`}`,
     }));
 }

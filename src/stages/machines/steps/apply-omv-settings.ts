@@ -11,6 +11,7 @@ import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handle
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
 import { getListRecordedBeforePatching, defineMachineStep } from '../../os-patching/machine/define-step.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 interface PendingModules {
   /** The OpenMediaVault modules whose settings the upgrade changed. */
@@ -64,7 +65,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
         throw new PauseError('upgrade.incomplete', {
           headline: `the OpenMediaVault settings for ${ours.join(', ')} could not be applied on ${step.node}`,
           evidence: job.cause,
-          advice: (retry) => `on ${step.node}: omv-salt deploy run ${posixQuoteAll(ours)}; then: ${retry}`,
+          advice: (retry) => rich`on ${step.node}: ${cmd`omv-salt deploy run ${posixQuoteAll(ours)}`}; then: ${retry}`,
         });
       if (ours.length > 0)
         return { yes: false, evidence: `the OpenMediaVault settings for ${ours.join(', ')} have not been applied yet`, again: true };
@@ -88,7 +89,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node, inTime) => `the settings of ${node} were not applied${inTime}`,
-      (_node, retry) => `check the machine for a stuck omv-salt job; then: ${retry}`,
+      (_node, retry) => rich`check the machine for a stuck omv-salt job; then: ${retry}`,
     ),
   },
 );

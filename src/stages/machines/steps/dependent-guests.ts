@@ -20,6 +20,7 @@ import { readGuestsStoredOnMachine } from '../../os-patching/dependencies/depend
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import type { PowerGoal } from '../../pve/guest-decisions/power.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type GuestStoppedChange = Extract<TemporaryChange, { kind: 'guest-stopped' }>;
 
@@ -73,13 +74,13 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
           new PauseError('check.blocked', {
             headline: `${guest.title} did not shut down, so ${step.node} was not patched`,
             evidence: job.cause,
-            advice: (retry) => `shut the guest down manually on ${guest.node}; then: ${retry}`,
+            advice: (retry) => rich`shut the guest down manually on ${guest.node}; then: ${retry}`,
           }),
       ),
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node, inTime) => `guests that need ${node} for their storage did not shut down${inTime}`,
-      (_node, retry) => `shut those guests down manually; then: ${retry}`,
+      (_node, retry) => rich`shut those guests down manually; then: ${retry}`,
     ),
   },
 );
@@ -110,7 +111,7 @@ export const startDependentGuestsHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
       (node) => `guests that need ${node} for their storage have not started`,
-      'start those guests manually; to list them, run: proxroll changes',
+      rich`start those guests manually; to list them, run: ${cmd`proxroll changes`}`,
     ),
   },
 );

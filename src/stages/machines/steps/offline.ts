@@ -13,6 +13,7 @@ import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patc
 import { getStorageServerDriver } from '../server-drivers.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
 import { readGuestsStoredOnMachine } from '../../os-patching/dependencies/dependencies.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -47,7 +48,7 @@ export const bringStorageServerOnlineHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'rejoin.deadline',
       (node) => `${node} is still offline`,
-      'bring the server online manually; to see the commands, run: proxroll changes',
+      rich`bring the server online manually; to see the commands, run: ${cmd`proxroll changes`}`,
     ),
   },
 );

@@ -15,6 +15,7 @@ import { defaultMaxPollMs, waitUntil, type PollResult } from '../../../engine/wa
 import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
 import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 const idleIntervalMs = 60_000;
 const pollMs = 5000;
@@ -79,7 +80,7 @@ export function formatStorageServerActivities(activities: readonly string[]): st
 export const pauseOnBusyStorageServerTimeout = createPauseOnTimeoutHandler(
   'check.blocked',
   (node) => `${node} never became idle, so it was not patched`,
-  (_node, retry) => `check whether that job or client is stuck; then: ${retry}`,
+  (_node, retry) => rich`check whether that job or client is stuck; then: ${retry}`,
 );
 
 type IdleObservation =

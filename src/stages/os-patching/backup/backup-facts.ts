@@ -8,6 +8,7 @@ import type { MachineStep, PlannedBackup } from '../../../model/plan/step.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 export function getPlannedBackup({ id, backup }: MachineStep): PlannedBackup {
   if (backup === undefined) throw new Error(`step ${id} has no backup`);
@@ -18,7 +19,7 @@ export function createBackupFailure({ node }: MachineStep, what: string, { why, 
   return new PauseError('protect.failed', {
     headline: `the backup of ${node} ${what}, so the guest was not patched`,
     evidence: why,
-    advice: (retry) => (remedy === undefined ? retry : `${remedy}; then: ${retry}`),
+    advice: (retry) => (remedy === undefined ? retry : rich`${remedy}; then: ${retry}`),
   });
 }
 

@@ -21,6 +21,7 @@ import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../guest-tasks/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */
 async function findCompetingTask(node: string, vmid: number, context: RunContext): Promise<TaskFacts | undefined> {
@@ -40,7 +41,7 @@ const taskListDelayMs = 30_000;
 export function waitForOtherTasks(step: MachineStep, context: RunContext): Promise<boolean> {
   const { deadlines } = context.runtime.config;
   let hasWaited = false;
-  const giveUp = (why: string, remedy: string) => (): never => {
+  const giveUp = (why: string, remedy: RichText) => (): never => {
     throw createBackupFailure(step, 'was not started', { why, remedy });
   };
   const poll = async (): Promise<PollResult<boolean>> => {
@@ -55,11 +56,11 @@ export function waitForOtherTasks(step: MachineStep, context: RunContext): Promi
     hasWaited = true;
     // A node that has just booted would not start a guest that a backup has locked.
     if (isFree) {
-      const onTimeout = giveUp('the guest is not running', `on ${node}: ${getGuestCliTool(guest.kind)} start ${guest.vmid}`);
+      const onTimeout = giveUp('the guest is not running', rich`on ${node}: ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`}`);
       return { waitingFor: 'the guest to start', timeoutMs: minutesToMs(deadlines.rejoin), onTimeout };
     }
     if (task === undefined) {
-      const remedy = `make sure that no task is running for it, then on ${node}: ${formatUnlockCommand(guest)}`;
+      const remedy = rich`make sure that no task is running for it, then on ${node}: ${formatUnlockCommand(guest)}`;
       return { waitingFor: 'its lock to go', timeoutMs: taskListDelayMs, onTimeout: giveUp(`the guest is locked (${lock})`, remedy) };
     }
     const what = `${task.type === 'vzdump' ? 'another backup' : `task ${task.type}`} on ${task.node}`;
@@ -96,7 +97,7 @@ export async function removeBackupLeftovers(
     return lock === undefined ? 'snapshot' : 'snapshot-of-locked-guest';
   };
   const leaveSnapshot = async (): Promise<undefined> => {
-    const advice = `its next backup removes it, or on ${node}: ${formatDeleteSnapshotCommand(guest, temporarySnapshot)}`;
+    const advice = rich`its next backup removes it, or on ${node}: ${formatDeleteSnapshotCommand(guest, temporarySnapshot)}`;
     await context.record({ type: 'warned', subject: step.node, headline: 'its backup has left its temporary snapshot', advice });
     return undefined;
   };

@@ -48,6 +48,7 @@ import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } f
 import { deleteUnusedBackups, makeRoomForBackup } from './earlier-backups.ts';
 import { isBackupSnapshotRefused } from './plan-backup.ts';
 import { readTrackedJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export const backUpGuestHandler = defineMachineStep(
   // One limit is for another backup on the node, and one for this backup.
@@ -69,12 +70,12 @@ export const backUpGuestHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',
       (node) => `the backup of ${node} did not finish in time, so the guest was not patched`,
-      (_node, retry) => `wait for the backup or stop its task in Proxmox VE, then: ${retry}`,
+      (_node, retry) => rich`wait for the backup or stop its task in Proxmox VE, then: ${retry}`,
     ),
     onAttemptsExhausted: createPauseOnTimeoutHandler(
       'protect.failed',
       (node) => `the backup of ${node} could not be made, so the guest was not patched`,
-      (_node, retry) => `fix the cause, then: ${retry}`,
+      (_node, retry) => rich`fix the cause, then: ${retry}`,
     ),
   },
 );
@@ -150,7 +151,7 @@ function findObstacle(
   const planned = getPlannedBackup(step);
   const { leftOut, freeze } = predictBackup(guest, unwrapQueryResultOrThrow(guest.config), planned.storage, storages, isSnapshotRefused);
   const unplanned = leftOut.filter((volume) => !planned.leftOut.includes(volume));
-  const remedy = 'check the new plan with proxroll plan';
+  const remedy = rich`check the new plan with ${cmd`proxroll plan`}`;
   if (unplanned.length > 0) return { why: `it would leave out ${unplanned.join(', ')}, which the plan did not say`, remedy };
   if (freeze === 'copy' && planned.freeze !== 'copy') return { why: 'it would freeze the guest, which the plan did not say', remedy };
   const row = storages.find(({ node, storage }) => node === guest.node && storage === planned.storage);

@@ -25,6 +25,7 @@ import { findThinSnapshotRefusal } from '../storage/snapshot-space.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** The step decides whether a recent backup counts, so that the nightly backup job does not change an approved plan. */
 export async function planBackup(
@@ -35,7 +36,10 @@ export async function planBackup(
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<PlannedBackup | SkipReason> {
   const { node } = guest;
-  const unreadable = (why: string): SkipReason => ({ why: `cannot plan its backup: ${why}`, remedy: `on ${node}: pvesm status` });
+  const unreadable = (why: string): SkipReason => ({
+    why: `cannot plan its backup: ${why}`,
+    remedy: rich`on ${node}: ${cmd`pvesm status`}`,
+  });
   if (!cluster.storages.known) return unreadable(cluster.storages.why);
   if (!guest.config.known) return { why: `cannot plan its backup: ${guest.config.why}`, remedy: "repair the guest's configuration" };
   const row = cluster.storages.value.find((candidate) => candidate.node === node && candidate.storage === storage);

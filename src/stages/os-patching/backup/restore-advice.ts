@@ -16,6 +16,7 @@ import { listHeldCopies } from '../../../model/records/held-copies.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import type { Cause } from '../../../model/run/cause.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const result = judgeTurn(step.node, context.state());
@@ -58,8 +59,8 @@ async function describeRestores(
     // Without `--storage`, each disk of a VM returns to its own storage.
     const restore =
       ref.kind === 'lxc'
-        ? `pct restore NEW_VMID ${posixQuote(volume)} ${await formatContainerTargets(guest, context)}`
-        : `qmrestore ${posixQuote(volume)} NEW_VMID`;
+        ? cmd`pct restore NEW_VMID ${posixQuote(volume)} ${await formatContainerTargets(guest, context)}`
+        : cmd`qmrestore ${posixQuote(volume)} NEW_VMID`;
     const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
     const found = valueOrDefault(listed, []).find((other) => other.volume === volume);
     const kept = { code: 'copy.kept', copy: volume } as const;
@@ -79,13 +80,13 @@ async function describeRestores(
       });
     else
       notes.push(
-        { ...kept, headline: `${subject} was kept`, advice: `to restore it as a new guest, run on ${node}: ${restore}` },
+        { ...kept, headline: `${subject} was kept`, advice: rich`to restore it as a new guest, run on ${node}: ${restore}` },
         { ...kept, headline: `that backup holds nothing that was written after ${formatUtcMinute(found.atMs)}` },
         { ...kept, headline: `that copy has the same network address, so never run both at once${lacks}` },
         {
           ...kept,
           headline: '',
-          advice: `to keep the copy from starting with its node: ${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`,
+          advice: rich`to keep the copy from starting with its node: ${cmd`${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`}`,
         },
       );
   }

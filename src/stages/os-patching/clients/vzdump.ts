@@ -6,6 +6,7 @@ import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 const notesPrefix = 'before the updates of proxroll run ';
 /** Release 0.6.0 wrote no suffix and set no protection. */
@@ -83,8 +84,8 @@ export function unprotectBackupCommand(node: string, volume: string): ShellComma
   return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '0');
 }
 
-export function formatBackupRemoval(node: string, volume: string): string {
-  return `pvesh set ${posixQuote(getVolumePath(node, volume))} --protected 0; pvesm free ${posixQuote(volume)}`;
+export function formatBackupRemoval(node: string, volume: string): RichText {
+  return rich`${cmd`pvesh set ${posixQuote(getVolumePath(node, volume))} --protected 0`}; ${cmd`pvesm free ${posixQuote(volume)}`}`;
 }
 
 /** Proxmox VE refuses to delete a protected backup. */

@@ -10,6 +10,7 @@ import { compareHealth } from './compare-health.ts';
 import { observeMachine, type MachineObservation } from './observe-machine.ts';
 import type { MachineHealthBaseline } from './recorded-baseline.ts';
 import { omitEditedChecks } from './service-probes.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export async function warnOfEarlierDamage(step: MachineStep, { lists }: MachineObservation, context: RunContext): Promise<void> {
   const { run } = findDamagingTurn(await readRecordBeforeRun(step.node, context)) ?? {};
@@ -21,5 +22,5 @@ export async function warnOfEarlierDamage(step: MachineStep, { lists }: MachineO
   if (regressions.length === 0) return;
   const headline = `it has not recovered from its failed update in run ${stored.run}: ${regressions.join('; ')}`;
   if (context.state().warnings.some((warning) => warning.subject === step.node && warning.headline === headline)) return;
-  await context.record({ type: 'warned', subject: step.node, headline, advice: 'see how to repair it: proxroll status' });
+  await context.record({ type: 'warned', subject: step.node, headline, advice: rich`see how to repair it: ${cmd`proxroll status`}` });
 }

@@ -13,6 +13,7 @@ import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { addUdpBaseline, observeUdpPorts } from './udp-ports.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
 export interface StageSpecificHealthChecks {
@@ -54,7 +55,7 @@ function retryUnreadableBaseline({ node }: MachineStep, context: RunContext): Pr
         throw new PauseError('check.blocked', {
           headline: `${node} was not patched, because what runs in it cannot be read`,
           evidence: error.message,
-          advice: (retry) => `make that command work on the machine, then: ${retry}`,
+          advice: (retry) => rich`make that command work on the machine, then: ${retry}`,
         });
       };
       return { waitingFor: `the services of ${node} to be readable`, onTimeout };

@@ -4,6 +4,7 @@ import { readRecordsBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { mayHaveBrokenNameServer, nameServerStartupMs } from '../../../gates/disruption/name-servers.ts';
 import { listVmidsAwaitingStart } from '../../../model/run/temporary-change.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 interface NameServerProbe {
   readonly address: string;
@@ -27,14 +28,14 @@ export async function omitDeadNameServers(peers: readonly NameServerProbe[], con
 /** @throws GuestSkippedError once the machine has waited long enough, because all others wait behind a name server. */
 export function limitWaitForNameServer(
   machine: string,
-  { why, fix }: { readonly why: string; readonly fix: string },
+  { why, fix }: { readonly why: string; readonly fix: RichText },
   context: RunContext,
 ): void {
   if (context.state().trigger !== 'timer' || trackSilenceMs(machine, false, context) < maxWaitMs) return;
   throw new GuestSkippedError('check.blocked', {
     headline: 'DNS depends on it',
     evidence: why,
-    advice: (retry) => `${fix}; then: ${retry}`,
+    advice: (retry) => rich`${fix}; then: ${retry}`,
   });
 }
 

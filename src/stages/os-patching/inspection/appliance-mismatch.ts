@@ -5,11 +5,12 @@ import type { Config } from '../../../config/schema.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isUpdatableAppliance, suggestCommandOnly } from '../machine/command-only.ts';
 import { applianceProductsByMachineKind, type MachineToPatch } from '../machine/machine.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** How the products that proxroll cannot patch from here get their updates. */
-const updateProcedures: Readonly<Record<string, string>> = {
+const updateProcedures: Readonly<Record<string, RichText>> = {
   'Proxmox VE': 'install proxroll on that host, where it also looks after the guests',
-  'Proxmox Mail Gateway': 'upgrade it by hand (on the machine: apt-get update; apt-get dist-upgrade)',
+  'Proxmox Mail Gateway': rich`upgrade it by hand (on the machine: ${cmd`apt-get update`}; ${cmd`apt-get dist-upgrade`})`,
 };
 
 /** Returns `undefined` if the detected product is the configured one. */
@@ -35,5 +36,5 @@ export function findApplianceMismatch(
   const entry = guest === undefined ? machineName : findMachineConfigByVmid(config, guest.vmid)?.[0];
   const exclude =
     entry === undefined ? `set guests.patch.${guest?.vmid ?? ''} to false` : `remove machines.${entry} from the configuration`;
-  return { why, remedy: `${updateProcedures[detected ?? ''] ?? 'update it with its own tools'}, and ${exclude}` };
+  return { why, remedy: rich`${updateProcedures[detected ?? ''] ?? 'update it with its own tools'}, and ${exclude}` };
 }

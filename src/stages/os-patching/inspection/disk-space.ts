@@ -13,6 +13,7 @@ import { runQueries } from '../../../clients/core/query.ts';
 import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { ReclaimableSpace } from '../../../model/plan/planning-record.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** A file system other than `/` with this much free space is large enough for any upgrade, however high its usage percentage is. */
 const ampleFreeBytes = gib;
@@ -62,7 +63,7 @@ export async function readDiskShortage(
   if (fileSystem === undefined || findFullFileSystem(freed, config.limits) !== undefined) return { reason };
   const isAllowed = allowsDeletingDownloads(getGuestCleanUpMode(config)) && !valueOrDefault(keepsDownloads, true);
   return {
-    reason: { ...reason, remedy: `to delete ${formatBytes(cacheBytes)} of downloaded packages, on the machine: apt-get clean` },
+    reason: { ...reason, remedy: rich`to delete ${formatBytes(cacheBytes)} of downloaded packages, on the machine: ${cmd`apt-get clean`}` },
     ...(isAllowed ? { reclaimable: { cacheBytes, fileSystem } } : {}),
   };
 }

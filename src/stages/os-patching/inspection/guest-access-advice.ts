@@ -1,11 +1,12 @@
 /** Suggests how to give proxroll access to a guest or another machine in which it cannot run commands. */
 import { formatUnlockCommand, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { ShellError, Host } from '../../../ports/shell.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export function suggestGuestAccessFix(
   guest: Pick<GuestFacts, 'vmid' | 'node' | 'lock'> | undefined,
   { message, isSudoRefusal, kind }: Pick<ShellError, 'message'> & Partial<Pick<ShellError, 'isSudoRefusal' | 'kind'>>,
-): string | undefined {
+): RichText | undefined {
   if (isSudoRefusal === true) return 'on that machine, add a sudo rule that lets the SSH user run every command without a password';
   // The error for a refused host key or login has its own advice.
   if (kind === 'host-key' || kind === 'login') return undefined;
@@ -13,10 +14,11 @@ export function suggestGuestAccessFix(
   const { vmid, node, lock } = guest;
   // Proxmox VE refuses to change the configuration of a locked guest.
   const unlock =
-    lock === undefined ? '' : `make sure that no task is using it, then on ${node}: ${formatUnlockCommand({ kind: 'qemu', vmid })}; `;
+    lock === undefined ? '' : rich`make sure that no task is using it, then on ${node}: ${formatUnlockCommand({ kind: 'qemu', vmid })}; `;
   if (/No QEMU guest agent configured/.test(message))
-    return `${unlock}on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
-  if (/guest agent is not running/.test(message)) return 'in the VM: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
+    return rich`${unlock}on ${node}: ${cmd`qm set ${vmid} --agent 1`}; install qemu-guest-agent in the VM; then shut it down and start it`;
+  if (/guest agent is not running/.test(message))
+    return rich`in the VM: ${cmd`apt install qemu-guest-agent`}; ${cmd`systemctl start qemu-guest-agent`}`;
   // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
   if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; enabling guest-exec is not enough if SELinux is enforcing`;
   return 'make sure that commands can be run in the guest';

@@ -87,6 +87,7 @@ import type { PackageManagerDriver } from '../package-managers/driver.ts';
 import { findDriverForSystem } from '../package-managers/index.ts';
 import { withholdNonAptUpdates, chooseNonAptUpdates, type UpgradeSolver } from '../package-managers/solver-withholding.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -147,7 +148,7 @@ export async function inspectMachine(
   );
 }
 
-function skipMachine(why: string, remedy?: string, system?: OsRelease): MachineInspection {
+function skipMachine(why: string, remedy?: RichText, system?: OsRelease): MachineInspection {
   return { kind: 'skipped', reason: { why, ...omitUndefined({ remedy }) }, ...omitUndefined({ system }) };
 }
 
@@ -199,7 +200,7 @@ async function inspectReachableMachine(
   if (!facts.known && isBusy)
     return skipMachine(
       describeRunningInstall(valueOrDefault(results.audit, '')),
-      `wait for the installation to finish, then: proxroll run${formatScheduleOption(config.spec?.schedule?.name)}`,
+      rich`wait for the installation to finish, then: ${cmd`proxroll run${formatScheduleOption(config.spec?.schedule?.name)}`}`,
       system,
     );
   if (!facts.known && driver.isConfinedBySelinux === true && isBlockedBySelinux(host, facts.why))
@@ -278,7 +279,7 @@ function findSkipReason(
   if (audit !== '')
     return {
       why: `some packages are only partly installed: ${formatDpkgAudit(audit)}`,
-      remedy: `on the machine: ${formatDpkgRepairCommands(audit)}`,
+      remedy: rich`on the machine: ${formatDpkgRepairCommands(audit)}`,
     };
   const [release] = findReleaseUpgrades({ changes: offered });
   if (release !== undefined)
@@ -295,9 +296,9 @@ function findSkipReason(
   return findFullBootPartition(fileSystems, pending, kernels, limits);
 }
 
-async function suggestDependencyRepair(hostShell: HostShell): Promise<string | undefined> {
+async function suggestDependencyRepair(hostShell: HostShell): Promise<RichText | undefined> {
   const isBroken = valueOrDefault(await tryQuery(hostShell, hasBrokenDependenciesQuery), false);
-  return isBroken ? 'on the machine: apt-get --fix-broken install' : undefined;
+  return isBroken ? rich`on the machine: ${cmd`apt-get --fix-broken install`}` : undefined;
 }
 
 function describeRunningInstall(audit: string): string {

@@ -24,6 +24,7 @@ import { hasMachineChanged, isStepOfKind, isUpgradeStep, listTurnSteps } from '.
 import { findNodeHoldForStep } from './node-hold.ts';
 import { explainOutdatedPlan } from './outdated-plan.ts';
 import { explainReplacedGuest } from './replaced-guest.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
 export async function refreshMachineConnectionTarget(step: MachineStep, context: RunContext): Promise<void> {
@@ -64,14 +65,14 @@ function assertSettingsDecided(step: MachineStep, context: RunContext): void {
     throw new PauseError('check.blocked', {
       headline: `the settings of ${step.node} are unknown`,
       evidence: `cannot tell whether guests.patch.${undecided} applies to the guest`,
-      advice: (retry) => `wait until Proxmox VE shows the guest's name and status, then: ${retry}`,
+      advice: (retry) => rich`wait until Proxmox VE shows the guest's name and status, then: ${retry}`,
     });
   const conflict = findSettingsConflict(config, guest);
   if (conflict === undefined) return;
   throw new PauseError('check.blocked', {
     headline: `the settings of ${step.node} are ambiguous`,
     evidence: describePatchConflict(conflict, guest, config).why,
-    advice: (retry) => `make the entries agree, then: ${retry}`,
+    advice: (retry) => rich`make the entries agree, then: ${retry}`,
   });
 }
 
@@ -95,7 +96,7 @@ function assertPlanNotOutdated(step: MachineStep, context: RunContext): void {
   throw new PauseError('check.blocked', {
     headline: `the configuration no longer allows the plan for ${step.node}`,
     evidence,
-    advice: (retry) => `to plan it again: ${retry}`,
+    advice: (retry) => rich`to plan it again: ${retry}`,
   });
 }
 

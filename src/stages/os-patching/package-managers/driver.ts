@@ -14,6 +14,7 @@ import type { PackageManagerName } from '../../../model/packages/package-manager
 import type { StepKindProperties } from '../../../model/plan/step-traits.ts';
 import type { PartialStepResult, StepCrashRecoveryData } from '../../../model/run/event.ts';
 import type { UpgradeSolver } from './solver-withholding.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 export interface PackageManagerProperties {
   readonly name: PackageManagerName;
@@ -57,7 +58,7 @@ export interface PackageManagerDriver extends PackageManagerProperties {
 
 interface UpgradeSizeReader {
   /** The command with which a person can ask the same. */
-  readonly manualCommand: string;
+  readonly manualCommand: RichText;
   read(hostShell: HostShell, pending: PackageSet): Promise<QueryResult<{ readonly missingBytes: number; readonly totalBytes: number }>>;
 }
 

@@ -30,6 +30,7 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { withStepTraits } from './driver.ts';
 import { buildUpgradeRequest } from './solver-withholding.ts';
 import { readPendingNonAptPackages, type SolverPackageManager } from './solver.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, refreshArgv }: SolverPackageManager): MachineStepHandler {
   return withStepTraits(
@@ -48,7 +49,7 @@ export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, re
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
           evidence: job.cause,
-          advice: (retry) => `fix the package repositories on the machine; then: ${retry}`,
+          advice: (retry) => rich`fix the package repositories on the machine; then: ${retry}`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(
@@ -128,12 +129,12 @@ export function createNonAptUpgradeHandler(system: SolverPackageManager): Machin
       onTimeout: createPauseOnTimeoutHandler(
         'upgrade.deadline',
         (node, inTime) => `the upgrade of ${node} did not finish${inTime}`,
-        (_node, retry) => `the upgrade is still running; wait for it to finish, then: ${retry}`,
+        (_node, retry) => rich`the upgrade is still running; wait for it to finish, then: ${retry}`,
       ),
       onAttemptsExhausted: createPauseOnTimeoutHandler(
         'upgrade.deadline',
         (node) => `the upgrade of ${node} did not finish`,
-        (_node, retry) => `fix the cause, then: ${retry}`,
+        (_node, retry) => rich`fix the cause, then: ${retry}`,
       ),
     },
   );

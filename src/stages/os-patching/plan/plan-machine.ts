@@ -33,6 +33,7 @@ import { getPackageStepName, type PackageStepName } from '../../../model/package
 import type { MachineStageName, MachineStepName } from '../../../model/plan/machine-steps.ts';
 import { findDriverByName } from '../package-managers/index.ts';
 import { filterPackagesNeedingRestart, isKernelImagePackage } from '../restart-need/restart-reasons.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 /**
  * Returns the reasons why the machine will need a restart after its upgrade. The list is empty if no restart is needed.
@@ -277,7 +278,7 @@ export function describeSkippedRestart(
   restart: QueryResult<readonly string[]>,
   awaitsNextRestart: true | undefined,
 ): SkipReason | undefined {
-  if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: 'proxroll updates --refresh' };
+  if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: cmd`proxroll updates --refresh` };
   if (restart.value.length === 0) return undefined;
   const remedy = formatManualRestartAdvice(machine.title, machine.guest);
   return {

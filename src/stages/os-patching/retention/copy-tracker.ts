@@ -13,6 +13,7 @@ import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/health/health.ts';
 import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -91,7 +92,7 @@ export class CopyTracker {
   }
 
   /** Journals a copy's state. A problem is a warning only when it begins, because the record keeps it open. */
-  async record(copy: CopyCheck, state: CopyCheck['state'], trouble?: { readonly what: string; readonly remedy: string }): Promise<void> {
+  async record(copy: CopyCheck, state: CopyCheck['state'], trouble?: { readonly what: string; readonly remedy: RichText }): Promise<void> {
     const { run, atMs, name, backup } = copy;
     const isNew = this.list().find((known) => isSameCopy(known, copy))?.state !== state;
     if (!isNew && state !== 'undeletable') return;
@@ -102,13 +103,13 @@ export class CopyTracker {
   }
 
   /** The copy of a run that waits for its window reaches the record when the guest's turn ends. */
-  async recordUnconfirmed(copy: CopyCheck, remedy: string): Promise<void> {
+  async recordUnconfirmed(copy: CopyCheck, remedy: RichText): Promise<void> {
     const stored = await readRun(this.context.runtime.ports.store, copy.run);
     if (stored.readable && !isRunOver(stored.state)) return;
     await this.record(copy, 'unconfirmed', { what: "stays, because this node's history does not show that it may be deleted", remedy });
   }
 
-  async warn(headline: string, advice: string): Promise<void> {
+  async warn(headline: string, advice: RichText): Promise<void> {
     const { title: subject } = this.#before;
     if (this.context.state().warnings.some((warning) => warning.subject === subject && warning.headline === headline)) return;
     await this.context.record({ type: 'warned', subject, headline, advice });

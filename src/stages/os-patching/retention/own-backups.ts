@@ -18,6 +18,7 @@ import {
 } from '../clients/vzdump.ts';
 import type { CopyTracker } from './copy-tracker.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** A guest's backups on one storage, as one node lists them. */
 export interface ListedBackups {
@@ -55,7 +56,7 @@ export async function identifyBackups(
     if (proof !== undefined && proof.state !== 'unconfirmed' && atMs >= createdAtMs && tracker.isHistoryComplete(copy)) {
       if (known?.problem === undefined) await tracker.record(copy, 'kept');
     } else if (known !== undefined || (atMs >= createdAtMs && !(await isOfDestroyedGuest(name, tracker))))
-      await tracker.recordUnconfirmed(copy, `edit its notes to keep it, or delete it on ${node}: ${formatBackupRemoval(node, name)}`);
+      await tracker.recordUnconfirmed(copy, rich`edit its notes to keep it, or delete it on ${node}: ${formatBackupRemoval(node, name)}`);
   }
   // This run's vzdump may still be at work.
   for (const copy of expected.filter(({ name, run }) => name !== undefined || run !== currentRun))
@@ -104,7 +105,7 @@ export async function protectOwnBackups(tracker: CopyTracker, { hostShell, stora
     else
       await tracker.record(copy, 'unprotected', {
         what: `could not be protected, so it counts in your retention: ${toSingleLine(error.message, 300)}`,
-        remedy: `check max-protected-backups of storage ${storage}, or delete it on ${hostShell.host.name}: pvesm free ${posixQuote(listed.volume)}`,
+        remedy: rich`check max-protected-backups of storage ${storage}, or delete it on ${hostShell.host.name}: ${cmd`pvesm free ${posixQuote(listed.volume)}`}`,
       });
   }
 }

@@ -26,6 +26,7 @@ import { formatSnapshotRemovalCommands } from '../snapshot-repair/snapshot-repai
 import { isGuestStopped } from '../guest-tasks/guest-jobs.ts';
 import type { CopyTracker } from './copy-tracker.ts';
 import { waitForRunningSyncs } from '../../pve/migration/running-syncs.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export interface HostedGuest {
   readonly hostShell: HostShell;
@@ -40,7 +41,7 @@ export async function identifySnapshots(tracker: CopyTracker, { hostShell, guest
     const [run, known] = [findRunOfSnapshot(name), expected.find((copy) => copy.name === name)];
     if (run === undefined || (known !== undefined && tracker.isHistoryComplete(known))) continue;
     const command = formatSnapshotRemovalCommands(guest, name, { kind: 'none' });
-    const remedy = `when you no longer need it, delete it on ${hostShell.host.name}: ${command}`;
+    const remedy = rich`when you no longer need it, delete it on ${hostShell.host.name}: ${command}`;
     await tracker.recordUnconfirmed(known ?? { run, name, atMs: 0, state: 'unchecked' }, remedy);
   }
 }
@@ -88,8 +89,8 @@ export async function deleteOwnSnapshot(tracker: CopyTracker, copy: GuestCopy, t
     what: `could not be deleted: ${job.kind === 'failed' ? job.cause : "see the guest's task log in Proxmox VE"}`,
     remedy:
       isSnapshotNeededByReplication(log) || (isSyncStuck && leftovers.kind === 'none')
-        ? `let that job succeed once, and the next run deletes the snapshot; on ${hostShell.host.name}: pvesr status`
-        : `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
+        ? rich`let that job succeed once, and the next run deletes the snapshot; on ${hostShell.host.name}: ${cmd`pvesr status`}`
+        : rich`delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
   });
 }
 

@@ -20,6 +20,7 @@ import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { listGuestStorages } from '../storage/read-pools.ts';
 import { listMissingChainImages, listMissingDisks, recreateDisks } from '../storage/missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** Covers the guests that the run has selected, and has skipped because they are stopped. */
 export async function completeEarlierRollbacks(context: RunContext): Promise<void> {
@@ -81,7 +82,7 @@ async function warnOfMissingDisks(guest: GuestFacts, title: string, context: Run
     type: 'warned',
     subject: title,
     headline: `a rollback has removed ${removed.join(', ')}, so do not delete any of its snapshots`,
-    advice: `to go back to ${snapshot} once the pool has room, ${completion}`,
+    advice: rich`to go back to ${snapshot} once the pool has room, ${completion}`,
   });
 }
 

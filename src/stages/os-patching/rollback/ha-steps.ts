@@ -25,6 +25,7 @@ import { defineMachineStep } from '../machine/define-step.ts';
 import { assertRollbackAllowed, createRollbackRefusal } from './rollback-facts.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 interface HaService {
   readonly sid: string;
@@ -68,7 +69,7 @@ export async function assertHaHasNotGivenUp(step: MachineStep, context: RunConte
   throw new PauseError('reboot.refused', {
     headline: `${step.node} was shut down for its restart and failed to start again`,
     evidence: 'its HA state is error',
-    advice: `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}`,
+    advice: rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}`,
   });
 }
 
@@ -120,7 +121,7 @@ export const takeOutOfHaHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node) => `${node} was not rolled back, because the HA manager did not release it`,
-      'check the HA manager: ha-manager status',
+      rich`check the HA manager: ${cmd`ha-manager status`}`,
     ),
   },
 );
@@ -137,7 +138,7 @@ export const handBackToHaHandler: MachineStepHandler = {
       throw new PauseError('check.blocked', {
         headline: `${step.node} stays outside HA`,
         evidence: 'the HA manager would start it although its rollback is unfinished',
-        advice: 'to see the commands, run: proxroll changes',
+        advice: rich`to see the commands, run: ${cmd`proxroll changes`}`,
       });
     }
     await requestHaServiceStateChange(getLocalShell(context), change.sid, change.requested ?? 'started');
@@ -154,7 +155,7 @@ export const handBackToHaHandler: MachineStepHandler = {
   onTimeout: createPauseOnTimeoutHandler(
     'rejoin.deadline',
     (node) => `${node} is not back under HA`,
-    'check the HA manager: ha-manager status',
+    rich`check the HA manager: ${cmd`ha-manager status`}`,
   ),
 };
 

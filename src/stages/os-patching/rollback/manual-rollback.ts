@@ -11,6 +11,7 @@ import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface ManualRollbackFacts {
   readonly storages?: RollbackStorageVerdict;
@@ -53,17 +54,17 @@ export function listRollbackPreparations(
   guest: Pick<GuestFacts, 'kind' | 'vmid'>,
   snapshot: string,
   { zfs = [] }: ManualRollbackFacts,
-): readonly string[] {
+): readonly RichText[] {
   const blockers = listRollbackBlockers(zfs, snapshot);
   const releases = blockers.flatMap(
-    (newer) => newer.holds?.map((tag) => `zfs release ${posixQuote(tag)} ${posixQuote(formatZfsSnapshot(newer))}`) ?? [],
+    (newer) => newer.holds?.map((tag) => cmd`zfs release ${posixQuote(tag)} ${posixQuote(formatZfsSnapshot(newer))}`) ?? [],
   );
   const deletions = new Set(blockers.flatMap(({ isInConfig, name }) => (isInConfig ? formatDeleteSnapshotCommand(guest, name) : [])));
   if (!hasExternalSnapshots(zfs)) return [...releases, ...deletions];
   const rollbacks = zfs
     .filter((one) => isZfsSnapshotNamed(one, snapshot))
-    .map((one) => `zfs rollback -r ${posixQuote(formatZfsSnapshot(one))}`);
-  return [...releases, ...deletions, `${getGuestCliTool(guest.kind)} stop ${guest.vmid}`, ...rollbacks];
+    .map((one) => cmd`zfs rollback -r ${posixQuote(formatZfsSnapshot(one))}`);
+  return [...releases, ...deletions, cmd`${getGuestCliTool(guest.kind)} stop ${guest.vmid}`, ...rollbacks];
 }
 
 export function describeLostSnapshots(snapshot: string, { zfs = [] }: ManualRollbackFacts): string {

@@ -10,6 +10,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { formatAutomaticReason } from '../../../compat/rejection-reasons.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** It is unknown which update did the damage, so all are rejected as a set. A failure to store that is a warning. */
 export async function rejectVersionsOfFailedUpgrade(
@@ -33,19 +34,19 @@ export async function rejectVersionsOfFailedUpgrade(
     .filter((rejection) => isValidRejectedPackage(rejection.package));
   // Nothing would show that the work of a command alone has been taken back.
   if (rejections.length === 0 || (isLeftInstalled && rejections.every((one) => one.package === updateCommandName))) return;
-  const warn = (headline: string, advice: string) => context.record({ type: 'warned', subject: node, headline, advice });
+  const warn = (headline: string, advice: RichText) => context.record({ type: 'warned', subject: node, headline, advice });
   try {
     if (!(await addFailedSet(shell, machine, rejections)) || isLeftInstalled) return;
   } catch (error) {
     if (!(error instanceof RejectionListError) && !isTransientError(error)) throw error;
     return warn(
       `the next run will install the same versions again, because they could not be rejected: ${error.message}`,
-      `proxroll reject --machine ${machine} PACKAGE VERSION`,
+      cmd`proxroll reject --machine ${machine} PACKAGE VERSION`,
     );
   }
   await warn(
     describeFailedSet(rejections),
-    `to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: proxroll reject --lift --machine ${machine}`,
+    rich`to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: ${cmd`proxroll reject --lift --machine ${machine}`}`,
   );
 }
 

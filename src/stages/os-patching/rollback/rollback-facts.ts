@@ -34,6 +34,7 @@ import {
 } from './manual-rollback.ts';
 import type { Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /**
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
@@ -115,7 +116,7 @@ export function createRollbackRefusal(
   step: MachineStep,
   evidence: string,
   context: RunContext,
-  advice = 'repair the guest, or roll it back manually',
+  advice: RichText = 'repair the guest, or roll it back manually',
 ): PauseError {
   const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
   if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)
@@ -142,36 +143,36 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
   const { hostShell, guest } = getShellOnNodeHostingGuest(step, context);
   if (getStepKindWithoutStage(step.kind) === 'drop-snapshot') {
     const own = getRunSnapshotName(context.state().run);
-    const unlock = `${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
+    const unlock = cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
     return [
       {
         code: 'copy.kept',
         copy: own,
         headline: `snapshot ${own} may remain`,
-        advice: `once no task is running for the guest, run on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, own)}`,
+        advice: rich`once no task is running for the guest, run on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, own)}`,
       },
       {
         code: 'copy.kept',
         copy: own,
         headline: '',
-        advice: `if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
+        advice: rich`if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
       },
     ];
   }
   if (name === undefined) return [];
   const kept: Cause = { code: 'copy.kept', copy: name, headline: `snapshot ${name} was kept` };
   if (findUnfinishedRollback(context.state(), guest.vmid) !== undefined)
-    return [{ ...kept, advice: `once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
+    return [{ ...kept, advice: rich`once the rollback is complete, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   if (isRolledBackToSnapshot(step, context.state()))
-    return [{ ...kept, advice: `when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
+    return [{ ...kept, advice: rich`when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   const commands = [
     ...listRollbackPreparations(guest, name, facts),
-    `${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`,
-    `${getGuestCliTool(guest.kind)} start ${guest.vmid}`,
+    cmd`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`,
+    cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`,
   ];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.
-  const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
-  const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
+  const ha = (state: string) => (isGuestUnderHa(step, context) ? [cmd`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
+  const back = rich`on ${hostShell.host.name}: ${joinText([...ha('ignored'), ...commands, ...ha('started')], '; ')}`;
   return [
     {
       ...kept,
@@ -179,9 +180,9 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
         ? omitUndefined({ evidence: describeAge(step, context) })
         : { headline: `${kept.headline} (from an earlier run)` }),
       preconditions: listRollbackPreconditions(name, facts),
-      advice: `to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, facts)}, run ${back}`,
+      advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}${describeLostSnapshots(name, facts)}, run ${back}`,
     },
-    { ...kept, headline: '', advice: `to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` },
+    { ...kept, headline: '', advice: rich`to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}` },
   ];
 }
 

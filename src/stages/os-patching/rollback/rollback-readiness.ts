@@ -9,6 +9,7 @@ import { findSilentFileServer } from '../health/file-servers.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** A guest that is shut down later than this before its snapshot becomes too old would probably be stopped for nothing. */
 const shutdownMarginMs = 2 * 60_000;
@@ -45,6 +46,6 @@ export async function assertStoragesCanRollBack(step: MachineStep, context: RunC
   const verdict = await assessRollbackOnStorages(await readGuestWithStorages(step.guest?.vmid, context), snapshot);
   if (verdict.kind === 'possible') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
-  const advice = verdict.kind === 'not-ready' ? `repair the guest; or ${verdict.remedy}, and then roll it back manually` : undefined;
+  const advice = verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then roll it back manually` : undefined;
   throw createRollbackRefusal(step, verdict.why, context, advice);
 }

@@ -1,6 +1,7 @@
 /** Limits the machines of a stage to the targets of the run. */
 import type { SkippedMachine } from '../../../model/plan/plan.ts';
 import { listTargetsOfStage, matchesTarget, type RunTargets } from '../../../model/plan/targets.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 interface Selection<Machine> {
   readonly machines: readonly Machine[];
@@ -22,6 +23,6 @@ export function selectTargets<Machine extends { readonly title: string }>(
   const why = 'this target can no longer be found in the cluster or in the configuration';
   const missing = names
     .filter((name) => !found.some((title) => matchesTarget(title, name)))
-    .map((subject) => ({ subject, why, remedy: 'proxroll plan' }));
+    .map((subject) => ({ subject, why, remedy: cmd`proxroll plan` }));
   return { machines, skippedMachines: [...skipped, ...missing] };
 }

@@ -18,6 +18,7 @@ import { isGuestStopped, locateStepGuest, type GuestJobTargetAndState } from '..
 import { listMissingChainImages, listMissingDisks, recreateDisks } from '../storage/missing-disks.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -75,10 +76,10 @@ export function formatSnapshotRemovalCommands(
   { kind, vmid }: GuestJobTargetAndState['guest'],
   name: string,
   leftovers: SnapshotLeftovers,
-): string {
+): RichText {
   const tool = getGuestCliTool(kind);
-  const unlock = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? `${tool} unlock ${vmid}; ` : '';
-  return `${unlock}${tool} delsnapshot ${vmid} ${name}${leftovers.kind === 'none' ? '' : ' --force'}`;
+  const unlock = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? rich`${cmd`${tool} unlock ${vmid}`}; ` : '';
+  return rich`${unlock}${tool} delsnapshot ${vmid} ${name}${leftovers.kind === 'none' ? '' : ' --force'}`;
 }
 
 /**
@@ -114,7 +115,7 @@ export async function recoverUnfinishedRollback(
   throw new PauseError('rejoin.deadline', {
     headline: `${headline}, and stays ${leftovers.kind === 'none' ? 'stopped' : 'locked'} because only some of its disks may have been rolled back`,
     evidence: job.cause,
-    advice: `fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
+    advice: rich`fix the cause, then ${formatRollbackCompletion(buildStoppedChange(locateStepGuest(step, context)), name)}`,
   });
 }
 
@@ -143,17 +144,17 @@ async function prepareRepeatedRollback(
     throw new PauseError('rejoin.deadline', {
       headline: `${step.node} stays stopped, because its rollback has removed a disk that proxroll does not recreate`,
       evidence: `${listRemovedDisks(change).join(', ')} exists only as snapshot ${name}`,
-      advice: `do not delete any of its snapshots; once the storage has room for that disk, ${formatRollbackCompletion(change, name)}`,
+      advice: rich`do not delete any of its snapshots; once the storage has room for that disk, ${formatRollbackCompletion(change, name)}`,
     });
   }
   const isNews = await recordMissingDisks(step, name, missing, context);
   const verdict = await assessRollbackOnStorages(current, name);
   if (verdict.kind !== 'possible') {
     const completion = formatRollbackCompletion({ ...buildStoppedChange(locateStepGuest(step, context)), missingDisks: missing }, name);
-    const advice = `${verdict.kind === 'not-ready' ? verdict.remedy : 'fix the cause'}; then ${completion}`;
+    const advice = rich`${verdict.kind === 'not-ready' ? verdict.remedy : 'fix the cause'}; then ${completion}`;
     if (missing.length === 0) return { yes: false, evidence: verdict.why, advice, afterMs: storagePollMs };
     const evidence = `${missing.join(', ')} exists only as snapshot ${name}, and cannot be recreated while ${verdict.why}`;
-    const adviceForDisks = `do not delete that snapshot; ${advice}; without these commands, the next run does the same`;
+    const adviceForDisks = rich`do not delete that snapshot; ${advice}; without these commands, the next run does the same`;
     if (isNews) await context.record({ type: 'warned', subject: step.node, headline: evidence, advice, isWait: true });
     return { yes: false, evidence, advice: adviceForDisks, afterMs: storagePollMs };
   }

@@ -36,14 +36,15 @@ import { identifySnapshots } from '../retention/own-snapshots.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 import { keepSnapshotForTpm } from './tpm-snapshot.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
   return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
 
-export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobTargetAndState['guest'], name: string): string {
-  return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${posixQuote(name)}`;
+export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobTargetAndState['guest'], name: string): RichText {
+  return cmd`${getGuestCliTool(kind)} delsnapshot ${vmid} ${posixQuote(name)}`;
 }
 
 const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the cluster' } as const;
@@ -154,7 +155,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
         type: 'warned',
         subject: step.node,
         headline: `snapshot ${name} could not be deleted${locked}: ${job.kind === 'failed' ? job.cause : `see the guest's task log in Proxmox VE`}`,
-        advice: `delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
+        advice: rich`delete it on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, leftovers)}`,
       });
       return { yes: true, detail: 'the snapshot still exists' };
     },

@@ -4,6 +4,7 @@ import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
 import type { HostedGuest } from '../retention/own-snapshots.ts';
 import { formatSnapshotRemovalCommands } from '../snapshot-repair/snapshot-repair.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** @param snapshots - proxroll's snapshots of the VM. If an earlier one exists, the owner has been told already. */
 export async function keepSnapshotForTpm(
@@ -18,7 +19,7 @@ export async function keepSnapshotForTpm(
       type: 'warned',
       subject,
       headline: `snapshot ${name} stays until the next one, because Proxmox VE keeps the newest snapshot of a running VM with a TPM on this storage`,
-      advice: `to free its space earlier, shut the VM down, then on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, { kind: 'none' })}`,
+      advice: rich`to free its space earlier, shut the VM down, then on ${hostShell.host.name}: ${formatSnapshotRemovalCommands(guest, name, { kind: 'none' })}`,
     });
   return { yes: true, detail: `${name} stays until the next snapshot` };
 }

@@ -20,6 +20,7 @@ import { findFullFileSystem } from '../inspection/disk-space.ts';
 import { findNodeHoldForStep } from '../machine/node-hold.ts';
 import { explainReplacedGuest } from '../machine/replaced-guest.ts';
 import { defineMachineStep, refreshMachineConnectionTarget } from '../machine/define-step.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 export async function deleteMachineDownloads(machine: string, context: RunContext): Promise<void> {
   const step = listTurnSteps(machine, context.state()).find((candidate) => isStepOfKind(candidate, 'fetch'));
@@ -41,7 +42,7 @@ export const freeSpaceHandler: MachineStepHandler = defineMachineStep(
     onTimeout: createPauseOnTimeoutHandler(
       'check.blocked',
       (node) => `${node} is still too full to be patched`,
-      (_node, retry) => `free up disk space on the machine; then: ${retry}`,
+      (_node, retry) => rich`free up disk space on the machine; then: ${retry}`,
     ),
   },
 );

@@ -28,8 +28,9 @@ import {
 } from '../clients/guest-agent.ts';
 import { getShellOnNodeHostingGuest, defineMachineStep } from '../machine/define-step.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
-async function continueWithoutAgent({ node }: MachineStep, why: string, advice: string, context: RunContext) {
+async function continueWithoutAgent({ node }: MachineStep, why: string, advice: RichText, context: RunContext) {
   await context.record({
     type: 'warned',
     subject: node,
@@ -64,7 +65,7 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
     if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
     if (job.kind !== 'failed') return { yes: false, evidence: `${guestAgentPackage} is not installed`, again: true };
     if (job.failure.kind === 'locked') return buildPackageLockRetryResult('dpkg', step.node, job.failure.by);
-    return continueWithoutAgent(step, job.cause, `in the VM: apt install ${guestAgentPackage}`, context);
+    return continueWithoutAgent(step, job.cause, rich`in the VM: ${cmd`apt install ${guestAgentPackage}`}`, context);
   },
   onTimeout: createPauseOnTimeoutHandler(
     'upgrade.deadline',
@@ -87,7 +88,7 @@ export const enableGuestAgentHandler = defineMachineStep(
         await continueWithoutAgent(
           step,
           error.message,
-          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${posixQuote(buildEnabledGuestAgentOption(option))}`,
+          rich`on ${hostShell.host.name}: ${cmd`qm set ${guest.vmid} --agent ${posixQuote(buildEnabledGuestAgentOption(option))}`}`,
           context,
         );
       }

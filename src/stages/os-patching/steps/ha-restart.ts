@@ -18,6 +18,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { findGuestChange } from '../../pve/guest-decisions/guest-state.ts';
 import { findIgnoredChange, probeHaRelease, requestHaRelease, withHaFailover } from '../rollback/ha-steps.ts';
 import { isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** A resumed run has read the cluster while HA ignored the container, so only the journal shows that its restart began under HA. */
 export function isHaContainer(step: MachineStep, context: RunContext): boolean {
@@ -41,7 +42,7 @@ export async function releaseContainerFromHa(step: MachineStep, context: RunCont
     new PauseError('reboot.refused', {
       headline: `${step.node} could not be taken out of HA for its restart`,
       evidence,
-      advice: 'check the HA manager: ha-manager status',
+      advice: rich`check the HA manager: ${cmd`ha-manager status`}`,
     });
   await requestHaRelease(step, context, createRefusal);
   const poll = async (): Promise<PollResult<undefined>> => {

@@ -41,6 +41,7 @@ import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { readAptPins } from '../package-managers/apt/command-pins.ts';
 import type { PackageManagerDriver } from '../package-managers/driver.ts';
 import { packageManagerDrivers, findDriverByName } from '../package-managers/index.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -72,7 +73,7 @@ export const runUpdateCommandHandler = defineMachineStep(
         throw new PauseError('check.blocked', {
           headline: `the update command of ${node} was not started`,
           evidence: 'the update command of an earlier run is still running',
-          advice: (retry) => `wait until it has finished or timed out, then: ${retry}`,
+          advice: (retry) => rich`wait until it has finished or timed out, then: ${retry}`,
         });
       if (job.kind !== 'absent') return reportEndedJob(step, job, baseline, context);
       if (findUnchangedCommand(step, context) !== undefined)
@@ -81,14 +82,14 @@ export const runUpdateCommandHandler = defineMachineStep(
         ? 'it was edited, or a new version of proxroll changed its recipe,'
         : 'it was changed or removed';
       const what = `the update command was not run, because ${change} after the plan was made`;
-      await recordRemainingWork(node, what, `proxroll ${formatCommandWithScope('run', context.state())}`, context);
+      await recordRemainingWork(node, what, cmd`proxroll ${formatCommandWithScope('run', context.state())}`, context);
       return { yes: true, detail: 'not run' };
     },
     pollMs: 2000,
     onTimeout: createPauseOnTimeoutHandler(
       'upgrade.deadline',
       (node, inTime) => `the update command of ${node} did not report success or failure${inTime}`,
-      (_node, retry) => `check ${updateJobsFolder} on the machine, then: ${retry}`,
+      (_node, retry) => rich`check ${updateJobsFolder} on the machine, then: ${retry}`,
     ),
   },
 );
@@ -187,7 +188,7 @@ async function reportEndedJob(
   if (verdict.kind === 'unchanged') return { yes: true, detail: unchangedUpdateDetail };
   // A recipe has been removed from the machine, so only another run can repeat it.
   const advice = usesRecipe(step, context)
-    ? `see ${log} and fix the cause, then: proxroll ${formatCommandWithScope('run', context.state())}`
+    ? rich`see ${log} and fix the cause, then: ${cmd`proxroll ${formatCommandWithScope('run', context.state())}`}`
     : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') {
     const goesOn = canRollBack || (job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)));
@@ -195,7 +196,7 @@ async function reportEndedJob(
   }
   const remedy =
     step.guest !== undefined && asksForDebian13(job.output)
-      ? `it needs Debian 13; to prepare that upgrade: ${formatGuestReleaseCheck(step.guest.vmid)}`
+      ? rich`it needs Debian 13; to prepare that upgrade: ${formatGuestReleaseCheck(step.guest.vmid)}`
       : advice;
   await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
   return { yes: true, detail: verdict.kind };
@@ -212,7 +213,7 @@ async function isKnownHarmlessFailure({ node, packageManager = 'apt' }: MachineS
 async function reportFailure(
   { node }: MachineStep,
   evidence: string,
-  advice: string,
+  advice: RichText,
   goesOn: boolean,
   context: RunContext,
 ): Promise<StepProbeResult> {
@@ -237,7 +238,7 @@ function summarizeOutput(lines: readonly string[]): string {
  * Records a warning about work that was left undone on a machine. A resumed run checks the step again, so nothing is recorded if the
  * journal already has such a warning for the machine.
  */
-async function recordRemainingWork(subject: string, headline: string, advice: string, context: RunContext): Promise<void> {
+async function recordRemainingWork(subject: string, headline: string, advice: RichText, context: RunContext): Promise<void> {
   if (listRemainingWorkNotes(subject, context.state()).length > 0) return;
   await context.record({ type: 'warned', subject, headline, advice, isRemainingWork: true });
 }

@@ -33,6 +33,7 @@ import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts'
 import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';
 import { limitWaitForNameServer } from '../health/silent-name-servers.ts';
 import { buildWaveName } from '../../../engine/journal/turn-waves.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -97,7 +98,7 @@ const createRecordBaselineHandler = (extra: StageSpecificHealthChecks) =>
       onTimeout: createPauseOnTimeoutHandler(
         'check.blocked',
         (node) => `${node} cannot be patched now`,
-        (_node, retry) => `once that is resolved: ${retry}`,
+        (_node, retry) => rich`once that is resolved: ${retry}`,
       ),
     },
   );
@@ -133,7 +134,7 @@ async function recordDoubtOnce(
   fault: PoolFault | undefined,
   context: RunContext,
 ): Promise<void> {
-  const advice = `${fault === undefined ? '' : `${fault.remedy}; then `}${formatDoubtAdvice(`${guest?.vmid ?? node}`)}`;
+  const advice = rich`${fault === undefined ? '' : rich`${fault.remedy}; then `}${formatDoubtAdvice(`${guest?.vmid ?? node}`)}`;
   if (findDoubt(node, context.state()) === undefined)
     await context.record({
       type: 'warned',
@@ -151,12 +152,12 @@ const failTurn: OnDifference = async (step, verdict, context) => {
   const reason = describeRegression(step, verdict.evidence.join('; '));
   if (verdict.lostShares.length > 0) {
     await rejectUpdateIfTakenBack(step, context);
-    const advice = `check that the server of ${formatShortList(verdict.lostShares)} answers, and restart ${step.node}; otherwise ${reason.advice}`;
+    const advice = rich`check that the server of ${formatShortList(verdict.lostShares)} answers, and restart ${step.node}; otherwise ${reason.advice}`;
     throw new PauseError('check.blocked', { ...reason, advice });
   }
   if (verdict.settling.endedBy !== 'deadline') throw new PauseError(code, reason);
   const evidence = `${reason.evidence}; it was still starting after ${context.runtime.config.deadlines.rejoin} min`;
-  const advice = `if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}`;
+  const advice = rich`if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}`;
   throw new PauseError(code, { ...reason, evidence, advice });
 };
 
@@ -272,6 +273,6 @@ function describeRegression({ node }: MachineStep, evidence: string): PauseReaso
   return {
     headline: `${node} was patched, but is not working as it did before`,
     evidence,
-    advice: 'check the log on the machine: journalctl -b -e',
+    advice: rich`check the log on the machine: ${cmd`journalctl -b -e`}`,
   };
 }

@@ -24,6 +24,7 @@ import {
   readPoolState,
   type GuestStorage,
 } from './read-pools.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** An owner lowers `limits.pool_free_mib` for a pool that is always that full, such as one that a thick disk fills. That is no fault. */
 function getMinFreeBytes({ limits }: Config): number {
@@ -71,7 +72,9 @@ export async function readGuestPoolFault(step: MachineStep, context: RunContext,
     findPoolFault(await Promise.all(storages.map(readPoolState)), getMinFreeBytes(config)) ??
     (sinceMs === undefined ? undefined : await readEarlierOverflow(storages, measureAge(readTimeline(context), sinceMs).ms));
   // QEMU pauses a VM whose write finds no space.
-  return fault && guest.kind === 'qemu' ? { ...fault, remedy: `${fault.remedy}; if the VM is paused: qm resume ${guest.vmid}` } : fault;
+  return fault && guest.kind === 'qemu'
+    ? { ...fault, remedy: rich`${fault.remedy}; if the VM is paused: ${cmd`qm resume ${guest.vmid}`}` }
+    : fault;
 }
 
 /** Judges by what the guest's node has last reported. */

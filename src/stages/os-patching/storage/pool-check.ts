@@ -21,6 +21,7 @@ import { readPoolFaultOfStep } from './host-fault.ts';
 import { findGuest, listGuestStorages, readCurrentCluster, readThinPoolUsage, type GuestStorage } from './read-pools.ts';
 import { findThinSnapshotRefusal, readSnapshotNeeds } from './snapshot-space.ts';
 import { ampleBytes, findPlannedUpgrade, readUpgradeWriteBytes, findUpgradeSizeCommand } from './upgrade-writes.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 type Turn = Pick<MachinePlan, 'steps' | 'set'>;
 
@@ -81,7 +82,7 @@ async function assertPoolsHaveRoom(step: MachineStep, context: RunContext): Prom
   throw new (hasSnapshot ? PauseError : GuestSkippedError)('check.blocked', {
     headline: `${step.node} was not patched, because its storage ${fault === undefined ? 'is nearly full' : 'has a fault'}`,
     evidence: verdict.why,
-    advice: (retry) => `${verdict.remedy}; then: ${retry}`,
+    advice: (retry) => rich`${verdict.remedy}; then: ${retry}`,
   });
 }
 
@@ -107,7 +108,7 @@ async function assessPoolsForTurn(turn: Turn, cluster: ClusterState, runtime: Pi
   return {
     kind: 'unknown',
     why: `cannot tell whether the upgrade fits into the guest's storage: ${writeBytes.why}`,
-    remedy: `in the guest: ${findUpgradeSizeCommand(turn) ?? ''}`,
+    remedy: rich`in the guest: ${findUpgradeSizeCommand(turn) ?? ''}`,
   };
 }
 

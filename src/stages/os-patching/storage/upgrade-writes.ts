@@ -10,6 +10,7 @@ import { hasStepRole, type PackageManager, type MachineStep } from '../../../mod
 import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { gib } from '../../../model/text/format.ts';
 import { findDriverByName, findDriverForUpgrade } from '../package-managers/index.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 /** Any upgrade is assumed to fit into this much space. Asking for its size takes as long as simulating it. */
 export const ampleBytes = 16 * gib;
@@ -29,7 +30,7 @@ export function hasUnpredictableWrites(step: MachineStep): boolean {
 }
 
 /** Returns the command that shows a person the size of the turn's upgrade. */
-export function findUpgradeSizeCommand({ steps }: Pick<MachinePlan, 'steps'>): string | undefined {
+export function findUpgradeSizeCommand({ steps }: Pick<MachinePlan, 'steps'>): RichText | undefined {
   return steps.flatMap((step) => findDriverForUpgrade(step)?.upgradeSize?.manualCommand ?? [])[0];
 }
 

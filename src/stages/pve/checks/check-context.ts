@@ -15,6 +15,7 @@ import { getDrainScope, isGuestInDrainScope, type DrainScope } from '../../../mo
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { findManualNode, findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export type PreflightScope =
   /**
@@ -125,7 +126,7 @@ export function buildReadFailureFinding(
     subject,
     headline,
     evidence: why,
-    advice: `investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then: proxroll check`,
+    advice: rich`investigate the cause on ${subject === 'cluster' ? 'this node' : subject}, then: ${cmd`proxroll check`}`,
   };
 }
 

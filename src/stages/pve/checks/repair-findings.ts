@@ -8,6 +8,7 @@ import { formatList } from '../../../model/text/format.ts';
 import { listGuestsToEvacuate } from '../discovery/nodes/node-selectors.ts';
 import type { FindingWithoutCheckName, PreflightContext } from './check-context.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 type Findings = readonly FindingWithoutCheckName[];
 
@@ -30,8 +31,8 @@ export function describeDegradedPools(node: string, { degradedPools }: RepairAss
 }
 
 /** A pool that has lost more than its redundancy may hang the shutdown, or fail to import at the next boot. */
-export function formatDamagedPoolAdvice(node: string): string {
-  return `on ${node}: zpool status -v; replace no disk while the node runs the bad version, and reboot it yourself with its console at hand`;
+export function formatDamagedPoolAdvice(node: string): RichText {
+  return rich`on ${node}: ${cmd`zpool status -v`}; replace no disk while the node runs the bad version, and reboot it yourself with its console at hand`;
 }
 
 export function describeNodeOutsideCluster(node: string): FindingWithoutCheckName {
@@ -62,12 +63,12 @@ export function describeStrandedGuests(node: string, { cluster, config }: Prefli
 
 /** The node has to get back into the cluster first. A pin for one boot leaves the lasting pin to the rollback, which lifts it again later. */
 export function describeRollbackWithoutQuorum(node: string, previousKernel: string): FindingWithoutCheckName {
-  const boot = `on ${node}: proxmox-boot-tool kernel pin ${posixQuote(previousKernel)} --next-boot && proxmox-boot-tool refresh; then reboot ${node} (this stops its guests)`;
+  const boot = rich`on ${node}: ${cmd`proxmox-boot-tool kernel pin ${posixQuote(previousKernel)} --next-boot && proxmox-boot-tool refresh`}; then reboot ${node} (this stops its guests)`;
   return {
     severity: 'blocker',
     subject: node,
     headline: `${node} is outside the cluster, and the local node has no quorum`,
     evidence: '/etc/pve is read-only, so the rollback can neither lock the cluster nor reject the kernel',
-    advice: `${boot}; then: ${formatRollbackCommand({ node })}`,
+    advice: rich`${boot}; then: ${formatRollbackCommand({ node })}`,
   };
 }

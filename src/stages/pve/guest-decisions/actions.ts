@@ -18,6 +18,7 @@ import {
   type Situation,
   type StepMemory,
 } from './situation.ts';
+import { joinText, listDistinctTexts, type RichText } from '../../../model/text/rich-text.ts';
 
 export type GuestAction =
   /** Revises the plan if the drain would interrupt a guest that it does not name. This pauses a run that is bound to its plan. */
@@ -134,7 +135,7 @@ export function closeChange(
   return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }
 
-export function warn(subject: string, headline: string, advice: string): GuestAction {
+export function warn(subject: string, headline: string, advice: RichText): GuestAction {
   return { kind: 'journal', event: { type: 'warned', subject, headline, advice } };
 }
 
@@ -177,16 +178,16 @@ export function reportLostGuest(situation: Situation, vmid: number, reason: Paus
 }
 
 function mergePauses(first: PauseError, second: PauseError): PauseError {
-  const joined = (...texts: readonly string[]): string => [...new Set(texts)].join('; ');
-  const getRemedy = ({ draft, reason }: PauseError): string => draft.remedy ?? reason.advice;
+  const joined = (...texts: readonly RichText[]): RichText => joinText(listDistinctTexts(texts), '; ');
+  const getRemedy = ({ draft, reason }: PauseError): RichText => draft.remedy ?? reason.advice;
   // A pause blames the updates of one node only.
   const failedOn = [first, second].find(({ draft }) => draft.failedGuests !== undefined)?.draft.failedOn;
   const failedGuests = [first, second].flatMap(({ draft }) => (draft.failedOn === failedOn ? (draft.failedGuests ?? []) : []));
   return new PauseError(first.code, {
     ...first.reason,
     ...(failedGuests.length === 0 ? {} : { failedGuests, ...omitUndefined({ failedOn }) }),
-    headline: joined(first.reason.headline, second.reason.headline),
-    evidence: joined(first.reason.evidence, second.reason.evidence),
+    headline: String(joined(first.reason.headline, second.reason.headline)),
+    evidence: String(joined(first.reason.evidence, second.reason.evidence)),
     advice: (retry) => joined(getRemedy(first), toPauseReason(second.draft, retry).advice),
     remedy: joined(getRemedy(first), getRemedy(second)),
   });

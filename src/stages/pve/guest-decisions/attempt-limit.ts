@@ -2,6 +2,7 @@
 import { formatGuestTitle, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { reportLostGuest, type GuestAction, type GuestDecision } from './actions.ts';
 import { formatLogHint, getAttempts, isLost, type Situation } from './situation.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** A move has at most five phases: shut down, migrate, start, migrate back and start again. Each has `attempts.guest` attempts. */
 const maxPhases = 5;
@@ -21,11 +22,11 @@ function giveUpInstead(action: GuestAction, situation: Situation): readonly Gues
   const { vmid, kind, node } = action.guest;
   const { failures } = getAttempts(situation, vmid);
   if (failures.length < maxPhases * situation.config.attempts.guest + spareAttempts || isLost(situation, vmid)) return undefined;
-  const remedy = `fix the cause, then on ${node}: ${getGuestCliTool(kind)} start ${vmid}${formatLogHint(situation, vmid)}`;
+  const remedy = rich`fix the cause, then on ${node}: ${cmd`${getGuestCliTool(kind)} start ${vmid}${formatLogHint(situation, vmid)}`}`;
   return reportLostGuest(situation, vmid, {
     headline: `${formatGuestTitle(action.guest)} may be down on ${node}, because ${failures.length} attempts to move or start it have failed`,
     evidence: [...new Set(failures.map(({ to, why }) => `${to}: ${why}`))].slice(-3).join('; '),
-    advice: `${remedy}; then: proxroll resume`,
+    advice: rich`${remedy}; then: ${cmd`proxroll resume`}`,
     remedy,
   });
 }

@@ -15,6 +15,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { findFailedHaServices, listNewHaErrors } from '../discovery/guests/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { formatLogHint, type Situation, findRunningTask } from './situation.ts';
+import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
 
 /** The HA manager never moves a guest in the `error` state. */
 export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: string): PauseError | undefined {
@@ -24,7 +25,7 @@ export function findHaGuestInErrorState(managed: readonly GuestFacts[], node: st
   return new PauseError('drain.refused', {
     headline: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
     evidence: stuck.map((guest) => `${formatGuestTitle(guest)} is in state error`).join('; '),
-    advice: (retry) => `check ha-manager status, fix the cause and clear the error: ${hints.join('; ')}; then: ${retry}`,
+    advice: (retry) => rich`check ${cmd`ha-manager status`}, fix the cause and clear the error: ${joinText(hints, '; ')}; then: ${retry}`,
   });
 }
 
@@ -65,7 +66,7 @@ export function findHaGuestStuckOnLock(node: string, situation: Situation): Paus
   return new PauseError('guest.lost', {
     headline: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
     evidence: `it is locked (${lost.lock}) on ${node}, but no task is using it`,
-    advice: (retry) => `on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
+    advice: (retry) => rich`on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
   });
 }
 
@@ -154,5 +155,5 @@ function formatFailures(tasks: readonly ClusterTask[], { observed }: Situation):
 function createHaMovePause(headline: string, { vmid }: GuestFacts, tasks: readonly ClusterTask[], situation: Situation): PauseError {
   const evidence = formatFailures(tasks, situation);
   const advice = `${formatFailedMoveAdvice(vmid)}${formatLogHint(situation, vmid, 'ha')}`;
-  return new PauseError('drain.refused', { headline, evidence, advice: (retry) => `${advice}; then: ${retry}` });
+  return new PauseError('drain.refused', { headline, evidence, advice: (retry) => rich`${advice}; then: ${retry}` });
 }

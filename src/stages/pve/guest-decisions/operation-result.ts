@@ -31,6 +31,7 @@ import {
 } from './situation.ts';
 import { isAtOrAfter, measureUnpausedMs } from '../../../model/time/age.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type StatusHere = Extract<GuestStatusOnNode, { kind: 'here' }>;
 
@@ -182,19 +183,19 @@ function handleGuestDown(
   const boot = situation.observed.boot(node);
   if (lock === undefined && (boot.isRecent || boot.startsGuests))
     return retryLater(`${title} is not running, but ${node} has just booted and may still start it`);
-  const unlock = lock === undefined ? '' : `check that no task is using the guest, then run ${formatUnlockCommand(move)}, followed by `;
+  const unlock = lock === undefined ? '' : rich`check that no task is using the guest, then run ${formatUnlockCommand(move)}, followed by `;
   const logHint =
     log === undefined
       ? formatLogHint(situation, vmid)
       : `; see ${formatRunFileLocation(situation.run, getGuestLogName(vmid, move.attempt))}`;
-  const remedy = `on ${node}: ${unlock}${getGuestCliTool(kind)} ${status.kind === 'stopped' ? 'start' : 'resume'} ${vmid}${logHint}`;
+  const remedy = rich`on ${node}: ${unlock}${getGuestCliTool(kind)} ${status.kind === 'stopped' ? 'start' : 'resume'} ${vmid}${logHint}`;
   const state = `${status.kind === 'odd' ? status.word : status.kind}${lock === undefined ? '' : `, locked (${lock})`}`;
   return once(situation, getOperationKey(vmid), () => [
     ...saveLog(move, log),
     ...reportLostGuest(situation, vmid, {
       headline: `${title} is no longer running after the attempt to evacuate it from ${from}`,
       evidence: `${node}: ${state}; ${why ?? 'the command reported success'}`,
-      advice: `${remedy}; then: proxroll resume`,
+      advice: rich`${remedy}; then: ${cmd`proxroll resume`}`,
       remedy,
     }),
   ]);

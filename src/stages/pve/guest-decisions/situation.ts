@@ -19,6 +19,7 @@ import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import type { ShareServer } from '../../../model/health/health.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 export type GuestRef = Pick<GuestFacts, 'node' | 'vmid' | 'kind'>;
 
@@ -119,7 +120,7 @@ export interface GuestAttempts {
   /** Set once the step no longer works on the guest. A lost guest is down and pauses the run; a skipped one stays as it is. */
   readonly outcome?:
     | { readonly kind: 'lost' }
-    | { readonly kind: 'skipped'; readonly why: string; readonly advice?: string; readonly precondition?: string };
+    | { readonly kind: 'skipped'; readonly why: string; readonly advice?: RichText; readonly precondition?: string };
   /** Why the guest is being started on another node than its own. */
   readonly fallbackReason?: string;
   /** The running work that the guest is waiting for, because stopping the guest would interrupt it. */

@@ -17,6 +17,7 @@ import { refreshClusterState } from '../discovery/refresh.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from '../placement/ha-disk-copies.ts';
 import { countFailedMove, hasBegunToLeave, waitForMovesToEnd } from './ha-servers.ts';
 import { findRunningSync, hasSyncWaitTimedOut, waitForSyncsBeforeStep } from './running-syncs.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** A container that is stopped for its move counts too. */
 function listReplicatedHaGuests(node: string, cluster: ClusterState, { runtime }: RunContext): readonly GuestFacts[] {
@@ -58,7 +59,7 @@ async function awaitMovesToReplicas(node: string, context: RunContext): Promise<
     const pause = new PauseError('drain.refused', {
       headline: `the HA manager has not moved ${formatGuestTitle(guest)} from ${node} to its replica`,
       evidence: 'HA maintenance could send it to a node without a replica',
-      advice: (retry) => `fix the cause that the Proxmox VE task log shows, or move the guest yourself; then: ${retry}`,
+      advice: (retry) => rich`fix the cause that the Proxmox VE task log shows, or move the guest yourself; then: ${retry}`,
     });
     if (hasBegunToLeave(guest, cluster)) throw pause;
     await countFailedMove(guest, pause, context);
@@ -75,7 +76,7 @@ export async function assertNoHaGuestIsSyncing(step: EnableHaMaintenanceStep, co
   throw new PauseError('check.blocked', {
     headline: `the HA guests of ${node} cannot move while they are being replicated`,
     evidence,
-    advice: (retry) => `on ${node}: pvesr status; once the job has finished: ${retry}`,
+    advice: (retry) => rich`on ${node}: ${cmd`pvesr status`}; once the job has finished: ${retry}`,
   });
 }
 

@@ -28,6 +28,7 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { listRefusingHaTargets, listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** The HA manager reads its queue every ten seconds, and silently drops a request that it cannot carry out. */
 const pickupTimeoutMs = 60_000;
@@ -67,7 +68,7 @@ export async function moveNameServerBeforeHaMaintenance(step: EnableHaMaintenanc
       new PauseError('drain.refused', {
         headline,
         evidence: 'it is a name server, and HA maintenance would take it down together with the other one',
-        advice: (retry) => `fix the cause that the Proxmox VE task log shows, or move one of the name servers yourself; then: ${retry}`,
+        advice: (retry) => rich`fix the cause that the Proxmox VE task log shows, or move one of the name servers yourself; then: ${retry}`,
       }),
       context,
     );

@@ -17,6 +17,7 @@ import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { describeHaReleaseRisk } from '../placement/ha-release-risk.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /**
  * Refuses to start HA maintenance if the HA manager could then send a guest to an older release. The checks report this too, but a resumed
@@ -30,7 +31,7 @@ export function assertHaTargetsOnSuitableRelease(node: string, cluster: ClusterS
     throw new PauseError('drain.refused', {
       headline: risk.headline,
       evidence: risk.evidence,
-      advice: (retry) => `${risk.advice}; then: ${retry}`,
+      advice: (retry) => rich`${risk.advice}; then: ${retry}`,
     });
 }
 
@@ -50,7 +51,7 @@ export async function assertHaFailbackAllowed(node: string, context: RunContext,
     throw new PauseError('undrain.not-ready', {
       headline: `${node} must stay in HA maintenance, because it is unknown which guests the HA manager would move there from a newer release`,
       evidence: unknown.why,
-      advice: (retry) => `check the output of ha-manager status, then: ${retry}`,
+      advice: (retry) => rich`check the output of ${cmd`ha-manager status`}, then: ${retry}`,
     });
   const failbacks = listForbiddenHaFailbacks(maintenance, cluster);
   if (failbacks.length === 0) return;
@@ -85,17 +86,17 @@ function findOwnMaintenance(node: string, context: RunContext, isRequestQueued: 
   };
 }
 
-function describeFailbackRemedy(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): string {
+function describeFailbackRemedy(node: string, failbacks: readonly HaFailback[], cluster: ClusterState): RichText {
   const target = getNodeOrThrow(cluster, node);
   const upgrade = isAwaitingReleaseReboot(target) ? `reboot ${node}` : `upgrade and reboot ${node}`;
   const unreachable = [...new Set(failbacks.map(({ from }) => from))].filter((name) => !getPveRelease(getNodeOrThrow(cluster, name)).known);
   const repairTarget = getPveRelease(target).known ? upgrade : `bring ${node} back online and finish its upgrade`;
   const repair = unreachable.length === 0 ? repairTarget : `make ${formatTruncatedList(unreachable)} reachable again`;
   const commands = formatHaIgnoreCommands(failbacks.map(({ guest }) => guest));
-  return `${repair}, or suspend HA for ${failbacks.length === 1 ? 'the guest' : 'the guests'} (${commands})`;
+  return rich`${repair}, or suspend HA for ${failbacks.length === 1 ? 'the guest' : 'the guests'} (${commands})`;
 }
 
-function createFailbackPause(node: string, failbacks: readonly HaFailback[], remedy: string, cluster: ClusterState): PauseError {
+function createFailbackPause(node: string, failbacks: readonly HaFailback[], remedy: RichText, cluster: ClusterState): PauseError {
   const target = getNodeOrThrow(cluster, node);
   const reasons = new Set(failbacks.flatMap(({ from }) => findReleaseObstacles(getNodeOrThrow(cluster, from), target)));
   const titles = failbacks.map(({ guest, from }) => `${formatGuestTitle(guest)} from ${from}`);
@@ -103,6 +104,6 @@ function createFailbackPause(node: string, failbacks: readonly HaFailback[], rem
     headline: `${node} must stay in HA maintenance, because the HA manager would move back ${formatTruncatedList(titles)}`,
     evidence: `${node}: ${[...reasons].join('; ')}`,
     advice: (retry) =>
-      `${remedy}; then: ${retry}; a guest keeps running while HA is suspended, and you can set it back to --state started afterwards unless its HA group prefers ${node}`,
+      rich`${remedy}; then: ${retry}; a guest keeps running while HA is suspended, and you can set it back to --state started afterwards unless its HA group prefers ${node}`,
   });
 }

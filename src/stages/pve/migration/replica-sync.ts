@@ -18,6 +18,7 @@ import { replicationStateQuery, scheduleReplicationNow, type ReplicationState } 
 import { waitUntil, type PollResult, type WaitPurpose } from '../../../engine/waiting/wait.ts';
 import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-scope.ts';
 import { waitForRunningSyncs } from './running-syncs.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 interface ReplicaSync {
   readonly job: string;
@@ -57,7 +58,7 @@ export async function syncReplicasBeforeDrain(node: string, context: RunContext)
   throw new PauseError('check.blocked', {
     headline: `replication from ${node} has not finished after ${formatDuration(timeoutMs)}`,
     evidence: `still waiting for ${describeSyncs(unfinished)}`,
-    advice: `on ${node}, check pvesr status and systemctl status pvescheduler, then: proxroll resume`,
+    advice: rich`on ${node}, check ${cmd`pvesr status`} and ${cmd`systemctl status pvescheduler`}, then: ${cmd`proxroll resume`}`,
   });
 }
 
@@ -167,7 +168,7 @@ async function requestSync(sync: ReplicaSync, state: ReplicationState, context: 
   } catch (error) {
     if (!isTransientError(error)) throw error;
     const headline = `cannot start replication job ${job}: ${error.message}`;
-    await context.record({ type: 'warned', subject: source, headline, advice: `on ${source}: pvesr status` });
+    await context.record({ type: 'warned', subject: source, headline, advice: rich`on ${source}: ${cmd`pvesr status`}` });
     return false;
   }
   sync.stateAtRequest = state;

@@ -6,6 +6,7 @@ import { findReleaseObstacles, formatHaIgnoreCommands, listHaTargetsOnWrongRelea
 import type { Finding } from '../../../model/run/finding.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
+import { joinText, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * @param guests The guests that would be migrated off `node`.
@@ -37,9 +38,13 @@ export function describeHaReleaseRisk(
     subject: node,
     headline: `the HA manager could move ${formatTruncatedList(titles)} from ${node} to a node whose release is unsuitable`,
     evidence: `${formatTruncatedList(reasons)}; the HA manager does not check releases when it picks a node`,
-    advice:
-      `suspend HA for ${them} until ${node} is back, so that proxroll picks the target (${formatHaIgnoreCommands(atRisk.map(({ guest }) => guest))}), ` +
-      `or restrict ${them} to the upgraded nodes with an HA group, or give ${them} the shutdown policy`,
+    advice: joinText(
+      [
+        rich`suspend HA for ${them} until ${node} is back, so that proxroll picks the target (${formatHaIgnoreCommands(atRisk.map(({ guest }) => guest))}), `,
+        `or restrict ${them} to the upgraded nodes with an HA group, or give ${them} the shutdown policy`,
+      ],
+      '',
+    ),
     ...(titles.length === 1 ? {} : { guests: titles }),
   };
 }

@@ -3,9 +3,10 @@ import { knownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { formatReleaseHoldHint } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 /** Returns how to release the node's hold, or `undefined` if it has none. */
-export function findReleaseHoldHint({ name, host }: NodeFacts): string | undefined {
+export function findReleaseHoldHint({ name, host }: NodeFacts): RichText | undefined {
   return host.answered && host.facts.hold.known && host.facts.hold.value !== 'none'
     ? formatReleaseHoldHint(name, host.facts.hold.value.path)
     : undefined;
@@ -16,7 +17,7 @@ export function findReleaseHoldHint({ name, host }: NodeFacts): string | undefin
  *
  * @param isSolved - Judges a copy of the cluster in which one node has no hold.
  */
-export function suggestReleasingHold(cluster: ClusterState, isSolved: (released: ClusterState) => boolean): string | undefined {
+export function suggestReleasingHold(cluster: ClusterState, isSolved: (released: ClusterState) => boolean): RichText | undefined {
   for (const node of cluster.nodes) {
     const hint = findReleaseHoldHint(node);
     if (hint === undefined || !node.host.answered) continue;

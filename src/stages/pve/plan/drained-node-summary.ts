@@ -5,6 +5,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import type { PauseReason } from '../../../model/run/pause.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Says that the node is safe to work on, and names the guests that are still on it or are down because of it.
@@ -43,7 +44,7 @@ export function describeDrainedNode(node: string, cluster: Pick<ClusterState, 'g
         : []),
       ...(has('silence') ? ['its Alertmanager silences end now, so create your own if you need them'] : []),
     ].join('; '),
-    advice: `when your work is done: proxroll undrain ${node}`,
+    advice: rich`when your work is done: ${cmd`proxroll undrain ${node}`}`,
   };
 }
 

@@ -7,9 +7,10 @@ import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** Returns a note for a node that enters HA maintenance. It ends with a command, so it must be the node's last one. */
-export function describeHaFailback(node: string, cluster: ClusterState, config: Config): string | undefined {
+export function describeHaFailback(node: string, cluster: ClusterState, config: Config): RichText | undefined {
   if (config.return_guests) return undefined;
   const guests = listActiveGuests(cluster, node).filter(
     (guest) => chooseEvacuationMethod(guest, cluster, config) === 'ha-manager' && hasHaFailback(guest, cluster),
@@ -22,7 +23,7 @@ export function describeHaFailback(node: string, cluster: ClusterState, config: 
     return `${fact}; next: to prevent that, use an HA group that has nofailback set (Datacenter > HA > Groups)`;
   const command =
     others.length === 0
-      ? `ha-manager set ${getHaServiceId(first)} --failback 0`
-      : `for sid in ${guests.map(getHaServiceId).join(' ')}; do ha-manager set $sid --failback 0; done`;
-  return `${fact}; next: to prevent that, turn failback off: ${command}`;
+      ? cmd`ha-manager set ${getHaServiceId(first)} --failback 0`
+      : cmd`for sid in ${guests.map(getHaServiceId).join(' ')}; do ha-manager set $sid --failback 0; done`;
+  return rich`${fact}; next: to prevent that, turn failback off: ${command}`;
 }

@@ -13,6 +13,7 @@ import { isGuestInDrainScope, type DrainScope } from '../../../model/plan/drain-
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 import { toSkipFields } from '../../../model/plan/skip-causes.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** Lists the titles of the running guests that prevent a drain, if the node has its own `reboot: never`. */
 export function listPinnedGuests(node: string, cluster: ClusterState, config: RunConfig, scope: DrainScope = 'all'): readonly string[] {
@@ -43,7 +44,7 @@ export function findPinnedGuestsSkipReason(node: string, cluster: ClusterState, 
   if (limit !== undefined && scope !== 'none') return { why: `${need}, but ${describeObstacle(limit)}`, remedy: limit.advice };
   const guests = listPinnedGuests(node, cluster, config, scope);
   if (guests.length === 0) return undefined;
-  const remedy = `stop ${formatList(guests)}, then: proxroll run${formatNodeRetryOption(node, config.spec?.schedule)}`;
+  const remedy = rich`stop ${formatList(guests)}, then: ${cmd`proxroll run${formatNodeRetryOption(node, config.spec?.schedule)}`}`;
   const why = `${need}, but ${formatList(guests)} cannot leave`;
   return { ...toSkipFields({ code: 'turn.skipped', headline: why, advice: remedy }), remedy, hasSkippedUpdates: true };
 }

@@ -61,6 +61,7 @@ import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
 import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { joinText, type RichText } from '../../../model/text/rich-text.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -276,7 +277,7 @@ function sortNodePlans(nodePlans: readonly NodePlan[], ownNode: string, worsened
   );
 }
 
-function buildNote(...candidates: readonly (string | undefined)[]): { readonly note?: string } {
+function buildNote(...candidates: readonly (RichText | undefined)[]): { readonly note?: RichText } {
   const notes = candidates.flatMap((note) => note ?? []);
-  return notes.length === 0 ? {} : { note: notes.join('; ') };
+  return notes.length === 0 ? {} : { note: joinText(notes, '; ') };
 }

@@ -20,6 +20,7 @@ import { toRemark, type Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /**
  * Checks that all facts are known that are needed to decide whether a patched node reboots and which guests must leave or return.
@@ -71,14 +72,14 @@ export function decideReboot(
 }
 
 /** Says how to perform a reboot that `reboot: never` has prevented. Any other blocker gives its own advice. */
-export function findRebootRemedy(name: string, cluster: ClusterState, config: RunConfig): string | undefined {
+export function findRebootRemedy(name: string, cluster: ClusterState, config: RunConfig): RichText | undefined {
   if (!isNodeNeverRebooted(config, name)) return undefined;
   const limit = findNodeLimit(config, name);
   if (limit !== undefined) return limit.advice;
   const schedule = findRebootingSchedule(name, cluster, config);
   if (schedule !== undefined) return `wait for schedule ${schedule}, which reboots it`;
   const pinned = listPinnedGuests(name, cluster, config);
-  return `${pinned.length === 0 ? '' : `stop ${formatList(pinned)}, then: `}${formatNodeRebootCommand(name)}`;
+  return rich`${pinned.length === 0 ? '' : `stop ${formatList(pinned)}, then: `}${formatNodeRebootCommand(name)}`;
 }
 
 /** Returns another schedule that will do the reboot which these settings forbid. */

@@ -12,6 +12,7 @@ import { addSecurityFixes, listSecurityFixes } from '../../../model/cves/securit
 import { describeRestartCauses } from '../../../model/plan/possible-restarts.ts';
 import { formatNodeRebootCommand, listRestartReasons } from '../../../model/restart-need.ts';
 import { toSkipFields } from '../../../model/plan/skip-causes.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 /**
  * Returns why the node will need a reboot after `set` is installed. A new kernel does not count if another one is pinned, or if it belongs
@@ -55,7 +56,7 @@ export function listAllRebootReasons(facts: HostFacts): QueryResult<readonly str
 /** Describes a node that does not use all of its security fixes, and is not rebooted for them. */
 export function describeUnusedFixes(node: string, unusedFixes: HostFacts['unusedFixes']): SkipReason | undefined {
   const reasons = listRestartReasons([], unusedFixes);
-  if (!reasons.known) return { why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: 'proxroll updates --refresh' };
+  if (!reasons.known) return { why: `cannot tell whether it needs a reboot: ${reasons.why}`, remedy: cmd`proxroll updates --refresh` };
   if (reasons.value.length === 0) return undefined;
   const remedy = formatNodeRebootCommand(node);
   return {

@@ -5,11 +5,12 @@ import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings.ts';
 import { describeObstacle, findNodeLimit } from '../../../model/run/node-limit.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** Returns why a node is excluded from the run, if it is. The run neither refreshes the package lists of such a node nor patches it. */
 export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: readonly string[]): SkipReason | undefined {
   if (config.spec?.scope.completedMachines?.includes(node.name) === true)
-    return { why: 'a retry covers only the work that is still due', remedy: `proxroll run --node ${node.name}`, isExpected: true };
+    return { why: 'a retry covers only the work that is still due', remedy: cmd`proxroll run --node ${node.name}`, isExpected: true };
   const limit = findNodeLimit(config, node.name);
   if (limit !== undefined && limit.skips !== 'reboot') return { why: describeObstacle(limit), remedy: limit.advice };
   if (isNodeExcluded(config, node.name))
@@ -22,7 +23,7 @@ export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: rea
     if (code !== 'login') return { why: `does not answer: ${why}`, remedy: fixAndRecheck };
     return {
       why: isSudoRefusal === true ? 'lacks the sudo rule for ssh_user' : 'refuses the SSH login',
-      remedy: 'for the fix, see: proxroll check',
+      remedy: rich`for the fix, see: ${cmd`proxroll check`}`,
     };
   }
   const { hold } = node.host.facts;
@@ -30,7 +31,7 @@ export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: rea
     const summary = formatHoldSummary(hold.value.text);
     return {
       why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
-      remedy: `proxroll unhold ${node.name}, or remove that file`,
+      remedy: rich`${cmd`proxroll unhold ${node.name}`}, or remove that file`,
       isExpected: true,
       isOnHold: true,
     };
@@ -38,4 +39,4 @@ export function findNodeSkipReason(node: NodeFacts, config: RunConfig, only: rea
   return undefined;
 }
 
-export const fixAndRecheck = 'fix that, then: proxroll check';
+export const fixAndRecheck = rich`fix that, then: ${cmd`proxroll check`}`;

@@ -14,6 +14,7 @@ import { formatList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { getMigrationOptions } from '../placement/targets.ts';
 import { planCanarySteps } from './canaries.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** The targets of a guest that more nodes can take once they are patched. */
 interface GuestTargets {
@@ -70,5 +71,5 @@ function listGuestTargets(nodePlan: NodePlan, all: readonly NodePlan[], cluster:
 function addOrderNote(nodePlan: NodePlan, helpers: readonly string[]): NodePlan {
   if (helpers.length === 0) return nodePlan;
   const note = `after ${formatList(helpers)}, whose present versions are too old for its guests`;
-  return { ...nodePlan, afterNodes: helpers, note: nodePlan.note === undefined ? note : `${nodePlan.note}; ${note}` };
+  return { ...nodePlan, afterNodes: helpers, note: nodePlan.note === undefined ? note : rich`${nodePlan.note}; ${note}` };
 }

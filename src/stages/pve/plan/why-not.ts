@@ -18,13 +18,14 @@ import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/p
 import { searchMovesForNodePlans } from './guest-moves.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { orderNodesByVersions } from './version-order.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
   readonly subject: string;
   readonly why: string;
   /** The change that would remove the obstacle, or an empty string if no change is needed. */
-  readonly remedy: string;
+  readonly remedy: RichText;
 }
 
 export interface PlanWithFindings {

@@ -15,6 +15,7 @@ import { buildUnknownProblem, mergeProblemsOfNodes, type ReleaseProblem } from '
 import { newRelease, releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
 import { buildReleaseSteps, listRepositoryLines, type ReleaseStep } from './steps.ts';
 import { isNodeExcluded, locateNodeSetting } from '../../../config/node-settings.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface ReleaseAssessmentInput {
   readonly cluster: ClusterState;
@@ -112,9 +113,9 @@ function listProblems(
 }
 
 /** An acceptance is not stored. It applies to this check, and the printed commands pass it on. */
-export function applyAcceptance(finding: Finding, acceptedIds: readonly string[], checkCommand: string): Finding {
+export function applyAcceptance(finding: Finding, acceptedIds: readonly string[], checkCommand: RichText): Finding {
   const id = getAcceptanceId(finding);
   if (id === undefined) return finding;
-  if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: `accepted; otherwise: ${finding.advice}` };
-  return { ...finding, id, advice: `${finding.advice}; or accept this finding: add --accept ${id} to ${checkCommand}` };
+  if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: rich`accepted; otherwise: ${finding.advice}` };
+  return { ...finding, id, advice: rich`${finding.advice}; or accept this finding: add --accept ${id} to ${checkCommand}` };
 }

@@ -11,6 +11,7 @@ import { isKernelOfOldRelease } from './phase.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { enterpriseSourcesPath } from './steps.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 type UpgradedNode = Pick<NodeReleaseFacts, 'kernel' | 'installed'>;
 
@@ -37,7 +38,7 @@ function checkNextKernel({ kernel, installed }: UpgradedNode): readonly ReleaseP
       severity: 'blocker',
       headline: `kernel ${newest} cannot boot`,
       evidence: `/boot/vmlinuz-${newest} or /boot/initrd.img-${newest} is missing`,
-      advice: `check the free space in /boot, then: update-initramfs -c -k ${posixQuote(newest)} && update-grub`,
+      advice: rich`check the free space in /boot, then: ${cmd`update-initramfs -c -k ${posixQuote(newest)} && update-grub`}`,
     },
   ];
 }
@@ -49,8 +50,8 @@ function describeOldKernel({ expected, pinned }: KernelFacts): ReleaseProblem {
     headline: 'the next boot would use a kernel of Proxmox VE 8',
     evidence: `${expected} is ${pinned ? 'pinned' : 'the newest kernel in /boot'}`,
     advice: pinned
-      ? 'proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or reset GRUB_DEFAULT in /etc/default/grub'
-      : 'apt-get install proxmox-default-kernel',
+      ? rich`${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}, or reset GRUB_DEFAULT in /etc/default/grub`
+      : cmd`apt-get install proxmox-default-kernel`,
     key: { kind: 'old-kernel', names: [expected] },
   };
 }
@@ -67,7 +68,7 @@ function checkInterfaceKeepsName({ name, isPinned, nextName = name, candidateNam
       severity: 'blocker',
       headline: `${name} will get another name at the next boot, which may take the node offline`,
       evidence: `/etc/network/interfaces names ${name}, but udev now chooses ${newName}`,
-      advice: `pin the name ${name} with a .link file in /etc/systemd/network and run update-initramfs -u -k all, or change the name in /etc/network/interfaces`,
+      advice: rich`pin the name ${name} with a .link file in /etc/systemd/network and run ${cmd`update-initramfs -u -k all`}, or change the name in /etc/network/interfaces`,
       key: { kind: 'renamed-interface', names: [name] },
     },
   ];
@@ -84,7 +85,7 @@ export function checkRenamedSysctlConf({
       severity: 'blocker',
       headline: 'kernel settings would be lost at the next boot',
       evidence: `the upgrade renamed /etc/sysctl.conf to /etc/sysctl.conf.dpkg-bak, which sets ${formatShortList(keys.value)}`,
-      advice: 'cat /etc/sysctl.conf.dpkg-bak >>/etc/sysctl.d/99-local.conf && rm /etc/sysctl.conf.dpkg-bak',
+      advice: cmd`cat /etc/sysctl.conf.dpkg-bak >>/etc/sysctl.d/99-local.conf && rm /etc/sysctl.conf.dpkg-bak`,
     },
   ];
 }

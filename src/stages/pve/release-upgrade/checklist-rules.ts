@@ -7,12 +7,13 @@ import type { NodeReleaseFacts } from './inspect-node.ts';
 import { isBeforeUpgrade, type ReleasePhase } from './phase.ts';
 import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 type Verdict =
   | { readonly kind: 'expected' }
-  | { readonly kind: 'block' | 'warn'; readonly advice: string }
+  | { readonly kind: 'block' | 'warn'; readonly advice: RichText }
   /** The finding blocks until the administrator accepts it. `name` is the last part of its id. */
-  | { readonly kind: 'ask'; readonly name: string; readonly advice: string };
+  | { readonly kind: 'ask'; readonly name: string; readonly advice: RichText };
 
 interface ChecklistRule {
   readonly level: 'WARN' | 'FAIL';
@@ -29,13 +30,13 @@ type ChecklistNode = Pick<NodeReleaseFacts, 'phase' | 'checklist'> & {
 };
 
 /** This replaces the `systemd-boot` meta package, which on Debian 13 would take over the boot loader from proxmox-boot-tool. */
-export const replaceSystemdBootCommand = 'apt-get -y install systemd-boot-efi systemd-boot-tools && apt-get -y remove systemd-boot';
+export const replaceSystemdBootCommand = cmd`apt-get -y install systemd-boot-efi systemd-boot-tools && apt-get -y remove systemd-boot`;
 
 export function usesManagedSystemdBoot({ loader }: Pick<KernelFacts, 'loader'>): boolean {
   return loader?.kind === 'managed' && loader.grub !== true;
 }
 
-const block = (advice: string) => (): Verdict => ({ kind: 'block', advice });
+const block = (advice: RichText) => (): Verdict => ({ kind: 'block', advice });
 const ask = (name: string, advice: string) => (): Verdict => ({ kind: 'ask', name, advice });
 const expectedIn =
   (...phases: readonly ReleasePhase[]) =>
@@ -59,7 +60,7 @@ const rules: readonly ChecklistRule[] = [
   },
   // The printed commands rename the component.
   { level: 'WARN', pattern: /legacy spelling 'pvetest'/, judge: expectedIn('not-started', 'drained') },
-  { level: 'WARN', pattern: /grub-efi-amd64 meta-package not installed/, judge: block('apt-get install grub-efi-amd64') },
+  { level: 'WARN', pattern: /grub-efi-amd64 meta-package not installed/, judge: block(cmd`apt-get install grub-efi-amd64`) },
   { level: 'WARN', pattern: /^Removable bootloader found/, judge: block('run the two commands that pve8to9 names') },
   {
     level: 'WARN',
@@ -81,7 +82,7 @@ const rules: readonly ChecklistRule[] = [
   {
     level: 'WARN',
     pattern: /autoactivation/,
-    judge: block('/usr/share/pve-manager/migrations/pve-lvm-disable-autoactivation --assume-yes'),
+    judge: block(cmd`/usr/share/pve-manager/migrations/pve-lvm-disable-autoactivation --assume-yes`),
   },
   {
     level: 'WARN',
@@ -107,13 +108,13 @@ const rules: readonly ChecklistRule[] = [
       kind: 'block',
       advice: usesManagedSystemdBoot(kernel)
         ? replaceSystemdBootCommand
-        : 'unless you set up systemd-boot yourself: apt-get remove systemd-boot; otherwise follow the page that pve8to9 names',
+        : rich`unless you set up systemd-boot yourself: ${cmd`apt-get remove systemd-boot`}; otherwise follow the page that pve8to9 names`,
     }),
   },
   {
     level: 'FAIL',
     pattern: /does not support running in a unified cgroup/,
-    judge: block(`upgrade that container, then: ${releaseCheckCommand}, because pve8to9 stops at the first such container`),
+    judge: block(rich`upgrade that container, then: ${releaseCheckCommand}, because pve8to9 stops at the first such container`),
   },
   {
     level: 'FAIL',
@@ -127,7 +128,7 @@ const rules: readonly ChecklistRule[] = [
     pattern: new RegExp(`^systemd unit '(${startableServices.join('|')})\\.service' is in state 'failed'`),
     judge: ({ host }) => {
       const start = formatFailedServicesStart(host);
-      return start === undefined ? undefined : { kind: 'block', advice: `on that node: ${start}; then: ${releaseCheckCommand}` };
+      return start === undefined ? undefined : { kind: 'block', advice: rich`on that node: ${start}; then: ${releaseCheckCommand}` };
     },
   },
   // On Proxmox VE 9, pve8to9 adds this failure to its warning about a missing microcode package, although the package is optional.
@@ -144,7 +145,7 @@ export function judgeChecklist(node: ChecklistNode, reported: readonly ReleasePr
   const { checklist } = node;
   if (checklist === undefined) return [];
   if (!checklist.known) {
-    const advice = `run pve8to9 --full there to find the cause; the command is part of pve-manager 8.4.2 and newer`;
+    const advice = rich`run ${cmd`pve8to9 --full`} there to find the cause; the command is part of pve-manager 8.4.2 and newer`;
     return [{ ...buildUnknownProblem('pve8to9', 'pve8to9 gave no complete report', checklist.why), advice }];
   }
   return checklist.value.flatMap((message): readonly ReleaseProblem[] => {
@@ -162,7 +163,7 @@ function describeMessage({ level, text }: Pve8to9Message, ruling: Verdict | unde
   const verdict: Verdict =
     ruling ??
     (level === 'FAIL'
-      ? { kind: 'block', advice: `fix what pve8to9 describes, then: ${releaseCheckCommand}` }
+      ? { kind: 'block', advice: rich`fix what pve8to9 describes, then: ${releaseCheckCommand}` }
       : { kind: 'warn', advice: 'decide whether this matters for your cluster before you continue' });
   if (verdict.kind === 'expected') return [];
   const key = verdict.kind === 'ask' ? { key: { kind: 'pve8to9', names: [verdict.name] } as const } : {};

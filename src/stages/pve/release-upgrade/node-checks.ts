@@ -13,6 +13,7 @@ import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { newRelease, releaseCheckCommand, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { checkSimulatedUpgrade, checkSources } from './source-checks.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** @param ceph The cluster's own Ceph, if it has one. */
 export function listReleaseProblems(
@@ -62,7 +63,7 @@ function describeUnfinishedUpgrade({ upgradeUnit, host: { dpkgAudit }, pending, 
 const proxmoxPackagePattern = /^(pve-|proxmox-|libpve-|qemu-server$)/;
 
 function checkPatchLevel({ pveVersion, pending, phase }: NodeReleaseFacts): readonly ReleaseProblem[] {
-  const advice = 'install all updates of Proxmox VE 8 first: proxroll run, or apt-get dist-upgrade on a drained node';
+  const advice = rich`install all updates of Proxmox VE 8 first: ${cmd`proxroll run`}, or ${cmd`apt-get dist-upgrade`} on a drained node`;
   const problem = { check: 'release-version', headline: 'Proxmox VE is not at the newest 8.4', advice } as const;
   if (compareVersions(pveVersion, '8.4') < 0) return [{ ...problem, severity: 'blocker', evidence: `pve-manager is at ${pveVersion}` }];
   if (phase === 'sources-switched') return [];
@@ -111,7 +112,7 @@ function checkFreeSpace({ host: { fileSystems } }: NodeReleaseFacts): readonly R
       severity: root.freeBytes < requiredFreeBytes ? 'blocker' : 'warning',
       headline: 'the root file system has little space for the upgrade',
       evidence: `${formatBytes(root.freeBytes)} free; 5 GB are required and 10 GB recommended`,
-      advice: 'free up space: apt-get clean; apt autoremove; journalctl --vacuum-size=200M',
+      advice: rich`free up space: ${cmd`apt-get clean`}; ${cmd`apt autoremove`}; ${cmd`journalctl --vacuum-size=200M`}`,
     },
   ];
 }
@@ -126,7 +127,7 @@ export function checkHolds(aptHolds: QueryResult<readonly string[]>): readonly R
       severity: 'blocker',
       headline: `${pluralize(held.length, 'held package')} would not be upgraded`,
       evidence: formatList(held),
-      advice: `apt-mark unhold ${posixQuoteAll(held)}`,
+      advice: cmd`apt-mark unhold ${posixQuoteAll(held)}`,
       // Proxmox VE does not work with a mix of its own packages from two releases.
       ...(held.some((name) => proxmoxPackagePattern.test(name)) ? {} : { key: { kind: 'held-packages', names: held } }),
     },
@@ -142,7 +143,7 @@ export function checkSysctlConf({ sysctlKeys }: Pick<FactsBeforeUpgrade, 'sysctl
       severity: 'blocker',
       headline: 'the settings in /etc/sysctl.conf would be lost after the upgrade',
       evidence: formatShortList(sysctlKeys.value),
-      advice: "cat /etc/sysctl.conf >>/etc/sysctl.d/99-local.conf && sed -i 's/^[^#]/#&/' /etc/sysctl.conf",
+      advice: cmd`cat /etc/sysctl.conf >>/etc/sysctl.d/99-local.conf && sed -i 's/^[^#]/#&/' /etc/sysctl.conf`,
     },
   ];
 }
@@ -158,8 +159,7 @@ function checkInterfacesArePinned({ interfaces }: FactsBeforeUpgrade): readonly 
       severity: 'blocker',
       headline: 'network interfaces may get other names after the upgrade, which would take the node offline',
       evidence: `named in /etc/network/interfaces, but not pinned: ${formatList(names)}`,
-      advice:
-        'drain the node, run pve-network-interface-pinning generate, update the names in cluster.fw, and reboot; or keep console access ready',
+      advice: rich`drain the node, run ${cmd`pve-network-interface-pinning generate`}, update the names in cluster.fw, and reboot; or keep console access ready`,
       key: { kind: 'unpinned-interfaces', names },
     },
   ];
@@ -174,7 +174,7 @@ function checkBackupServer({ installed }: NodeReleaseFacts): readonly ReleasePro
       severity: 'warning',
       headline: `Proxmox Backup Server will be upgraded to ${newRelease.backupServerMajor} together with the node`,
       evidence: `proxmox-backup-server is at ${version}, and ${releaseCheckCommand} does not cover it`,
-      advice: 'run its own checklist first: pbs3to4 --full',
+      advice: rich`run its own checklist first: ${cmd`pbs3to4 --full`}`,
     },
   ];
 }

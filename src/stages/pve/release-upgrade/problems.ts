@@ -3,6 +3,7 @@ import type { Finding } from '../../../model/run/finding.ts';
 import { formatList } from '../../../model/text/format.ts';
 import type { ReleaseCheckName } from './explanations.ts';
 import { releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** The texts do not name the node, so that equal problems of different nodes can be recognised. */
 export interface ReleaseProblem extends Pick<Finding, 'severity' | 'headline' | 'evidence' | 'advice' | 'key'> {
@@ -10,7 +11,7 @@ export interface ReleaseProblem extends Pick<Finding, 'severity' | 'headline' | 
 }
 
 export function buildUnknownProblem(check: ReleaseCheckName, headline: string, why: string): ReleaseProblem {
-  return { check, severity: 'unknown', headline, evidence: why, advice: `fix the cause, then: ${releaseCheckCommand}` };
+  return { check, severity: 'unknown', headline, evidence: why, advice: rich`fix the cause, then: ${releaseCheckCommand}` };
 }
 
 export function mergeProblemsOfNodes(nodes: readonly { readonly node: string; readonly problems: readonly ReleaseProblem[] }[]): Finding[] {

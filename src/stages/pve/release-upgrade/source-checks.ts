@@ -10,6 +10,7 @@ import { buildUnknownProblem, type ReleaseProblem } from './problems.ts';
 import { newRelease, oldRelease, releaseCheckCommand } from '../../../model/cluster/supported-upgrade.ts';
 import type { ClassifiedSourceEntry } from './source-translation.ts';
 import type { KeyringFacts } from './source-trial.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 const { codename } = newRelease;
 
@@ -156,7 +157,7 @@ function checkRemovals({ kernel, installed }: UpgradedNode, upgrade: PackageSet)
         advice:
           installed['linux-image-amd64'] === undefined
             ? 'check that the node has a Debian and a Proxmox VE repository, and look for held, pinned or third-party packages'
-            : "remove Debian's kernel package, which conflicts with Proxmox VE 9: apt-get remove linux-image-amd64",
+            : rich`remove Debian's kernel package, which conflicts with Proxmox VE 9: ${cmd`apt-get remove linux-image-amd64`}`,
       },
     ];
   // Every release upgrade replaces libraries with packages of another name.
@@ -195,7 +196,7 @@ function checkTargetVersions({ installed }: UpgradedNode, { changes, removals }:
       severity: 'blocker',
       headline: 'the upgrade would not reach the new release',
       evidence: missed.map(({ name, major, version = 'missing' }) => `${name} would be ${version} instead of ${major}.x`).join('; '),
-      advice: `enable a repository for ${repositories}, and remove holds and the pins in /etc/apt/preferences.d; then: ${releaseCheckCommand}`,
+      advice: rich`enable a repository for ${repositories}, and remove holds and the pins in /etc/apt/preferences.d; then: ${releaseCheckCommand}`,
     },
   ];
 }

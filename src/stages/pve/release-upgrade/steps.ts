@@ -63,12 +63,13 @@ function listUpgradeCommands(facts: NodeReleaseFacts): readonly ReleaseCommand[]
       ? [
           {
             description: 'Replace the systemd-boot meta package, which interferes with proxmox-boot-tool',
-            command: replaceSystemdBootCommand,
+            command: String(replaceSystemdBootCommand),
           },
         ]
       : [];
   const start = isBeforeUpgrade(phase) ? undefined : formatFailedServicesStart(facts.host);
-  const services = start === undefined ? [] : [{ description: 'Start the services that have failed during the upgrade', command: start }];
+  const services =
+    start === undefined ? [] : [{ description: 'Start the services that have failed during the upgrade', command: String(start) }];
   if (phase === 'upgraded') return [...services, ...bootLoader];
   const waitForUpgrade = buildWaitCommand('proxmox-ve', newRelease.pveMajor);
   if (upgradeUnit.kind === 'working') return [waitForUpgrade, ...services, ...bootLoader];

@@ -3,6 +3,7 @@ import type { KernelFacts } from '../../../model/cluster/node.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand, type KernelRollback } from '../../../model/run/rollback.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface KernelRollbackFacts {
   readonly node: string;
@@ -28,7 +29,7 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
     return refuse(
       `${node} does not run a kernel from Proxmox`,
       `it runs ${running}`,
-      `on ${node}: proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`,
+      rich`on ${node}: ${cmd`proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`}`,
     );
   const isRepeated = named === undefined ? movedTo === undefined : named === rollbackPin?.badKernel;
   if (rollbackPin !== undefined && isRepeated && !rejected.includes(rollbackPin.kernel)) {
@@ -37,7 +38,7 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
     return refuse(
       `${node} is already rolled back`,
       `it runs ${running} instead of ${rollbackPin.badKernel}`,
-      `to go back further: ${formatCommand(node, running)}`,
+      rich`to go back further: ${formatCommand(node, running)}`,
     );
   }
   const refusal = named === undefined ? undefined : refuseUnusedKernel(named, facts);
@@ -52,14 +53,14 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
     return refuse(
       `${node} has no earlier kernel to return to`,
       `installed: ${installed.map((release) => `${release}${rejected.includes(release) ? ' (rejected)' : ''}`).join(', ')}`,
-      `on ${node}: apt-get install proxmox-kernel-VERSION-pve-signed; then: ${command}`,
+      rich`on ${node}: ${cmd`apt-get install proxmox-kernel-VERSION-pve-signed`}; then: ${command}`,
     );
   if (!pinned || rollbackPin !== undefined || isTrialPin) return { kind: 'kernel', from, to };
   if (older.includes(expected) && (expected === running || !hasFallenBack)) return { kind: 'kernel', from, to: expected, keepsPin: true };
   return refuse(
     `someone has pinned a kernel on ${node}, and proxroll never changes such a pin`,
     `${expected} is pinned, and the rollback would return to ${to}`,
-    `on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or reset GRUB_DEFAULT in /etc/default/grub; then: ${command}`,
+    rich`on ${node}: ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}, or reset GRUB_DEFAULT in /etc/default/grub; then: ${command}`,
   );
 }
 
@@ -79,13 +80,13 @@ function findBadKernel(installed: readonly string[], { kernel: { running }, reje
 function refuseUnusedKernel(named: string, { node, kernel }: KernelRollbackFacts): RollbackRefusal | undefined {
   const { running, expected, installed } = kernel;
   if (named === running || named === expected) return undefined;
-  const advice = `to keep it off all nodes: proxroll reject kernel ${named}`;
+  const advice = rich`to keep it off all nodes: ${cmd`proxroll reject kernel ${named}`}`;
   if (!installed.includes(named))
     return refuse(`kernel ${named} is not installed on ${node}`, `installed: ${installed.join(', ')}`, advice);
   if (compareVersions(named, running) > 0) return undefined;
   return refuse(`${node} has already left kernel ${named}`, `it runs ${running}, and will boot ${expected}`, advice);
 }
 
-function formatCommand(node: string, badKernel: string | undefined): string {
+function formatCommand(node: string, badKernel: string | undefined): RichText {
   return formatRollbackCommand(badKernel === undefined ? { node } : buildKernelRollbackRequest(node, badKernel));
 }

@@ -8,6 +8,7 @@ import { compareVersions } from '../../../model/packages/version.ts';
 import type { PackageRollback } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface PackageRollbackFacts {
   readonly node: string;
@@ -39,7 +40,11 @@ export async function choosePackageRollback(
   const { node, name, installed, upgrades } = facts;
   const from = installed[name];
   if (from === undefined)
-    return refuse(`${name} is not installed on ${node}`, '', `to see which packages the runs have upgraded: proxroll history ${node}`);
+    return refuse(
+      `${name} is not installed on ${node}`,
+      '',
+      rich`to see which packages the runs have upgraded: ${cmd`proxroll history ${node}`}`,
+    );
   const obstacle = findObstacle(name, facts);
   if (obstacle !== undefined) return obstacle;
   // A run may have ended before it installed its packages. An earlier one then knows the version to return to.
@@ -53,13 +58,13 @@ export async function choosePackageRollback(
     return refuse(
       `${node} already has ${name} ${from}, the version from before the update to ${undone.to}`,
       'no run on this node has recorded an earlier one',
-      `to keep that update off all machines, unless it is rejected already: proxroll reject ${name} ${undone.to}`,
+      rich`to keep that update off all machines, unless it is rejected already: ${cmd`proxroll reject ${name} ${undone.to}`}`,
     );
   if (to === undefined)
     return refuse(
       `no run on this node has upgraded ${name} on ${node} to its present version, so the previous one is unknown`,
       `${from} is installed`,
-      `run this command on the node that has patched ${node}; or on ${node}: apt-get install ${name}=VERSION, and then proxroll reject ${name} ${from}`,
+      rich`run this command on the node that has patched ${node}; or on ${node}: ${cmd`apt-get install ${name}=VERSION`}, and then ${cmd`proxroll reject ${name} ${from}`}`,
     );
   const chosen = await addDependants([name, ...listSiblings([...earlier.keys()], facts)], earlier, facts, apt);
   return 'kind' in chosen ? chosen : { kind: 'package', name, from, to, chosen };
@@ -96,13 +101,13 @@ async function addDependants(
       return refuse(
         `${node} would return to ${name} ${version}, which is rejected too`,
         `the rejection is ${rejection.package} ${rejection.version}`,
-        `if that version is fine: proxroll reject --lift ${rejection.package}; then: proxroll rollback ${node} --package ${requested}`,
+        rich`if that version is fine: ${cmd`proxroll reject --lift ${rejection.package}`}; then: ${cmd`proxroll rollback ${node} --package ${requested}`}`,
       );
     if (!offered.includes(version))
       return refuse(
         `${name} ${version} is no longer available to ${node}`,
         `its repositories offer ${formatList(offered) || 'no version'}`,
-        `if /var/cache/apt/archives on ${node} still has it, install that file with apt-get; to keep the bad version off the other machines: ${formatRejectCommand(facts)}`,
+        rich`if /var/cache/apt/archives on ${node} still has it, install that file with apt-get; to keep the bad version off the other machines: ${formatRejectCommand(facts)}`,
       );
   }
   const chosen = names.map((name) => `${name}=${earlier.get(name) ?? ''}`);
@@ -122,7 +127,7 @@ async function addDependants(
   return refuse(
     `${requested} cannot go back on ${node}, because other packages need its present version`,
     result.kind === 'resolved' ? `apt would remove ${formatList(inTheWay)}` : result.message,
-    `to see why, run on ${node}: apt-get -s install ${chosen.join(' ')}; to keep the bad version off the other machines: ${formatRejectCommand(facts)}`,
+    rich`to see why, run on ${node}: ${cmd`apt-get -s install ${chosen.join(' ')}`}; to keep the bad version off the other machines: ${formatRejectCommand(facts)}`,
   );
 }
 
@@ -158,19 +163,19 @@ function findObstacle(name: string, facts: PackageRollbackFacts): RollbackRefusa
   const { node, name: requested, held } = facts;
   const headline = `proxroll does not downgrade ${name}${name === requested ? '' : `, which would have to go back with ${requested}`}`;
   if (kernelPackagePattern.test(name))
-    return refuse(headline, 'kernels are installed side by side', `to boot the previous kernel: proxroll rollback ${node}`);
+    return refuse(headline, 'kernels are installed side by side', rich`to boot the previous kernel: ${cmd`proxroll rollback ${node}`}`);
   const product = findProtectedProduct(name);
   if (product !== undefined)
     return refuse(
       headline,
       `an older version of ${product} may not work with what the newer one has written or started`,
-      `wait for a fixed version; to keep the bad one off the other machines: ${formatRejectCommand(facts)}`,
+      rich`wait for a fixed version; to keep the bad one off the other machines: ${formatRejectCommand(facts)}`,
     );
   if (name === 'proxroll')
-    return refuse(headline, 'an older release could not finish this run', `on ${node}: apt-get install proxroll=VERSION`);
-  return held.includes(name) ? refuse(headline, `it is held on ${node}`, `on ${node}: apt-mark unhold ${name}`) : undefined;
+    return refuse(headline, 'an older release could not finish this run', rich`on ${node}: ${cmd`apt-get install proxroll=VERSION`}`);
+  return held.includes(name) ? refuse(headline, `it is held on ${node}`, rich`on ${node}: ${cmd`apt-mark unhold ${name}`}`) : undefined;
 }
 
-function formatRejectCommand({ name, installed }: PackageRollbackFacts): string {
-  return `proxroll reject ${name} ${installed[name] ?? 'VERSION'}`;
+function formatRejectCommand({ name, installed }: PackageRollbackFacts): RichText {
+  return cmd`proxroll reject ${name} ${installed[name] ?? 'VERSION'}`;
 }

@@ -13,6 +13,7 @@ import {
   type PackageRollback,
   type Rollback,
 } from '../../../model/run/rollback.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 type NodeWarning = Pick<RunEventPayload<'warned'>, 'subject' | 'headline' | 'advice'>;
 
@@ -42,7 +43,7 @@ function describeBadKernel(
   { from }: KernelRollback,
   rejections: readonly Rejection[],
 ): readonly NodeWarning[] {
-  const formatCommand = (release: string): string => formatRollbackCommand(buildKernelRollbackRequest(node, release));
+  const formatCommand = (release: string): RichText => formatRollbackCommand(buildKernelRollbackRequest(node, release));
   if (!kernel.known) return [describeUnknown(node, `runs or will boot kernel ${from}`, kernel.why, formatCommand(from))];
   const { running, expected } = kernel.value;
   const bad = [running, expected].find((release) => isKernelRejected(rejections, node, release));
@@ -58,7 +59,7 @@ function describeBadPackage(
   { name, from }: PackageRollback,
   rejections: readonly Rejection[],
 ): readonly NodeWarning[] {
-  const formatCommand = (bad: string): string => formatRollbackCommand({ node, package: bad });
+  const formatCommand = (bad: string): RichText => formatRollbackCommand({ node, package: bad });
   if (!installed.known) return [describeUnknown(node, `has ${name} ${from}`, installed.why, formatCommand(name))];
   const bad = [name, ...rejections.map((rejection) => rejection.package)].find((other) => {
     const version = installed.value[other];
@@ -68,6 +69,10 @@ function describeBadPackage(
   return [{ subject: node, headline: `it still has the rejected ${bad} ${installed.value[bad] ?? ''}`, advice: formatCommand(bad) }];
 }
 
-function describeUnknown(node: string, question: string, why: string, command: string): NodeWarning {
-  return { subject: node, headline: `it is unknown whether it ${question} (${why})`, advice: `if it does, once it answers: ${command}` };
+function describeUnknown(node: string, question: string, why: string, command: RichText): NodeWarning {
+  return {
+    subject: node,
+    headline: `it is unknown whether it ${question} (${why})`,
+    advice: rich`if it does, once it answers: ${command}`,
+  };
 }

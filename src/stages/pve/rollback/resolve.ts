@@ -39,13 +39,14 @@ import { refuse, type RollbackRefusal } from './refusal.ts';
 import { listNodesWithout, withNodeSettings } from '../../../config/node-settings.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 /** Returns the rollback, or the blocking finding that says why there can be none. */
 export async function resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding> {
   const { node } = request;
   const result = await resolveOrRefuse(runtime, request).catch((error: unknown) => {
     if (!isTransientError(error)) throw error;
-    return refuse(`cannot tell what to roll back on ${node}`, error.message, `fix that, then: ${formatRollbackCommand(request)}`);
+    return refuse(`cannot tell what to roll back on ${node}`, error.message, rich`fix that, then: ${formatRollbackCommand(request)}`);
   });
   if (result.kind !== 'refused') return result;
   const { headline, evidence, advice } = result;
@@ -67,10 +68,10 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
     return refuse(
       `${name} does not answer`,
       host.why,
-      `if its new kernel does not boot, select the previous one at its console, under "Advanced options" in the boot menu; then: ${command}`,
+      rich`if its new kernel does not boot, select the previous one at its console, under "Advanced options" in the boot menu; then: ${command}`,
     );
   const skipped = findNodeSkipReason(node, config, []);
-  if (skipped !== undefined) return refuse(`${name} may not be changed`, skipped.why, `${skipped.remedy ?? ''}; then: ${command}`);
+  if (skipped !== undefined) return refuse(`${name} may not be changed`, skipped.why, rich`${skipped.remedy ?? ''}; then: ${command}`);
   const history = await readNodeHistory(runtime.ports.store, name, isHaMaintenanceRequested(name, cluster));
   const shell = { shell: runtime.ports.shell, host: buildNodeConnectionTarget(node, cluster.ownNode) };
   const named = findNamedKernel(request);

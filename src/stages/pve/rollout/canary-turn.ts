@@ -17,6 +17,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { describeMissingCanary, filterCanariesOfKind } from '../checks/guests/canaries.ts';
 import { buildCanaryStep, listPendingTurns, planCanarySteps, withCanarySteps } from '../plan/canaries.ts';
 import { isCanaryAccepted } from '../steps/verify/canary-pauses.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Adds the canaries to a node's fresh plan. A canary in the run's plan stays, because a drain before a pause may have moved it.
@@ -85,7 +86,7 @@ function assertUpdatesAreTried({ node, set }: NodePlan, own: readonly CanaryStep
   throw new PauseError('check.blocked', {
     headline,
     evidence,
-    advice: `${advice}; then: proxroll resume`,
+    advice: rich`${advice}; then: ${cmd`proxroll resume`}`,
     acceptable: listAcceptableFindings(open),
   });
 }

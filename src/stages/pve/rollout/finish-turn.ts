@@ -39,6 +39,7 @@ import { listJobsFailedByReboot, restartFailedJobs, type FailedReplicationJob } 
 import { toNoteFields, type Cause } from '../../../model/run/cause.ts';
 import { findWave } from '../../../engine/journal/turn-waves.ts';
 import { getUpgradePackages, planRebootWave, recordTogether } from './plan-turn.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 export async function rebootAndVerify(node: string, before: PlannedStepGroup, context: RunContext, afterPause: boolean): Promise<void> {
   const earlier = findWave(context.state(), 'after', node);
@@ -85,7 +86,7 @@ function describeNewerUpdates(node: string, context: RunContext): readonly Cause
   const unapproved = withheld.filter((update) => update.cause === 'not-approved' && !reported.includes(getPackageSpec(update)));
   const names = [...changes, ...unapproved].map(({ name }) => name);
   if (names.length === 0 || context.runtime.config.upgrade === 'none') return [];
-  const runAgain = `proxroll run${formatScheduleOption(context.state().schedule?.name)}`;
+  const runAgain = cmd`proxroll run${formatScheduleOption(context.state().schedule?.name)}`;
   return [
     { code: 'updates.newer', headline: 'updates have appeared since its upgrade', evidence: formatShortList(names), advice: runAgain },
   ];

@@ -12,6 +12,7 @@ import { isAtOrAfter } from '../../../model/time/age.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Pauses the run before the next node if the administrator asked for a pause or the `after_first_node` setting requires one.
@@ -29,7 +30,7 @@ export async function pauseBeforeNodeIfRequested(node: string, context: RunConte
   throw new PauseError('first-node.done', {
     headline: `${first.node} is patched; waiting for your go-ahead before patching ${node}`,
     evidence: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, now running kernel ${kernel}`}`,
-    advice: `check that ${first.node} works as expected, then: proxroll resume`,
+    advice: rich`check that ${first.node} works as expected, then: ${cmd`proxroll resume`}`,
   });
 }
 

@@ -43,6 +43,7 @@ import { isNodeExcluded } from '../../../config/node-settings.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
 import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
 import { findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** Returns `undefined` if it has ended the turn, because there is nothing to do. */
 export async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedStepGroup | undefined> {
@@ -67,7 +68,7 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
       throw new PauseError('rollback.failed', {
         headline: `${node} cannot be rolled back`,
         evidence: planned.reason.why,
-        advice: `${planned.reason.remedy ?? 'fix that'}; then: proxroll resume`,
+        advice: rich`${planned.reason.remedy ?? 'fix that'}; then: ${cmd`proxroll resume`}`,
       });
     if (getNodeOrThrow(cluster, node).host.answered) {
       await recordPartialUpgrade(node, context);
@@ -148,7 +149,7 @@ export async function planRebootWave(node: string, before: PlannedStepGroup, con
   const wave: PlannedStepGroup = {
     wave: buildWaveName('after', node),
     steps: [...steps, ...listPlannedCanarySteps(node, context)],
-    ...(left === undefined ? {} : { left: formatCause(left), causes: [left] }),
+    ...(left === undefined ? {} : { left: String(formatCause(left)), causes: [left] }),
     ...omitUndefined({ lacksShutdownPolicy: decision.lacksShutdownPolicy }),
     ...(isCephOutdated ? { hasOutdatedCeph: true } : {}),
   };

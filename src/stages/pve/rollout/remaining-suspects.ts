@@ -15,6 +15,7 @@ import { formatList } from '../../../model/text/format.ts';
 import { isGuestUp } from '../discovery/guests/live-guests.ts';
 import { changeUpdateTrials, readUpdateTrials } from '../discovery/kernels/update-trials.ts';
 import { readRemainingSuspects } from '../steps/return/return-records.ts';
+import { joinText } from '../../../model/text/rich-text.ts';
 
 /** A guest that the rollback has just started needs time to boot. */
 const bootTimeoutMs = 2 * 60_000;
@@ -70,10 +71,13 @@ async function warnOfRemainingSuspects(node: string, context: RunContext): Promi
   const suspects = [...kernels.map(({ kernel }) => `kernel ${kernel}`), ...updates.map((update) => formatPackageVersions([update]))];
   const names = formatList([...new Set(titles)]);
   const headline = `the rollback has not shown that ${names} can work there, so the other nodes do not get ${suspects.join(', ')}`;
-  const advice = [
-    `try ${names} on ${node} again`,
-    ...kernels.map((record) => formatKernelRollbackAdvice(record)),
-    ...(updates.length === 0 ? [] : [formatPackageRollbackAdvice(node, updates)]),
-  ].join('; ');
+  const advice = joinText(
+    [
+      `try ${names} on ${node} again`,
+      ...kernels.map((record) => formatKernelRollbackAdvice(record)),
+      ...(updates.length === 0 ? [] : [formatPackageRollbackAdvice(node, updates)]),
+    ],
+    '; ',
+  );
   if (!warnings.some((warning) => warning.headline === headline)) await context.record({ type: 'warned', subject: node, headline, advice });
 }

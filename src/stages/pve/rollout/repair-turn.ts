@@ -16,6 +16,7 @@ import {
 } from '../steps/wait-for-checks.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
+import { joinText, rich } from '../../../model/text/rich-text.ts';
 
 /** Returns whether the step ends the preparation of a rollback, and nothing after it has begun. */
 export function isLastBeforeRepair(step: Step, { steps }: PlannedStepGroup, context: RunContext): boolean {
@@ -63,12 +64,12 @@ export function addRepairProgress(pause: PauseError, context: RunContext): Pause
     return isOutsideCluster || lostCephDaemons.length > 0;
   });
   const offers = damaged.map(
-    ({ name }) => `; to repair ${name} first, which runs the same kernel: ${formatRollbackCommand({ node: name })}`,
+    ({ name }) => rich`; to repair ${name} first, which runs the same kernel: ${formatRollbackCommand({ node: name })}`,
   );
   const remaining = runsPreviousKernel === true ? `${node} cannot return to service` : `${node} cannot reboot safely`;
   return new PauseError(pause.code, {
     ...pause.reason,
     headline: `kernel ${from} is rejected and ${to} is pinned, but ${remaining}: ${pause.reason.headline}`,
-    advice: `${pause.reason.advice}${offers.join('')}`,
+    advice: rich`${pause.reason.advice}${joinText(offers, '')}`,
   });
 }

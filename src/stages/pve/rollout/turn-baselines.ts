@@ -27,6 +27,7 @@ import { countLeadNodeFaults } from '../../../gates/node-health/open-damage.ts';
 import { locateShareServers } from '../discovery/storage/share-servers.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 const timeoutMs = 2 * 60_000;
 
@@ -97,7 +98,7 @@ export async function recordTurnBaselines(node: string, steps: readonly Step[], 
   const retry = {
     timeoutMs,
     headline: `cannot tell which storages ${node} and its guests serve`,
-    advice: `on ${node}: pvesm status; then: proxroll resume`,
+    advice: rich`on ${node}: ${cmd`pvesm status`}; then: ${cmd`proxroll resume`}`,
   };
   const hosted = await retryTransientErrors(retry, () => locateRemainingServers(node, cluster, context), context);
   const identity = nodeToMachineIdentity(getNodeOrThrow(cluster, node));

@@ -18,6 +18,7 @@ import { getHostFacts } from '../discovery/nodes/node-selectors.ts';
 import { listCurrentRebootReasons } from '../plan/reboot-reasons.ts';
 import { waitForChecksToPass, waitForNodeFacts } from '../steps/wait-for-checks.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 const pollMs = 10_000;
 
@@ -63,7 +64,7 @@ async function waitUntilNodeIsUp(node: string, context: RunContext): Promise<voi
         throw new PauseError('undrain.not-ready', {
           headline: `${node} is offline, so it stays drained`,
           evidence: why,
-          advice: `switch ${node} on or check its console, then: proxroll undrain ${node}`,
+          advice: rich`switch ${node} on or check its console, then: ${cmd`proxroll undrain ${node}`}`,
         });
       },
     };
@@ -92,7 +93,7 @@ async function findReasonNodeIsDown(node: string, context: RunContext): Promise<
       throw new PauseError('undrain.not-ready', {
         headline: `${node} is no longer a member of the cluster`,
         evidence: `the members are ${cluster.nodes.map(({ name }) => name).join(', ')}`,
-        advice: `join it to the cluster again, then: proxroll undrain ${node}; if it is gone for good: proxroll cancel`,
+        advice: rich`join it to the cluster again, then: ${cmd`proxroll undrain ${node}`}; if it is gone for good: ${cmd`proxroll cancel`}`,
       });
     const { host, online } = getNodeOrThrow(cluster, node);
     if (!host.answered) return online && (host.code === 'host-key' || host.code === 'login') ? undefined : host.why;

@@ -18,6 +18,7 @@ import { toNodeLimitEvent } from '../../../engine/context/node-limits.ts';
 import { PauseError, toPauseReason } from '../../../model/run/pause.ts';
 import { formatNodeRetryOption } from '../../../model/schedules/run-schedule.ts';
 import { hasWave } from '../../../engine/journal/turn-waves.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 /**
  * Executes a group of steps in parallel. The steps are planned first, unless the journal already contains the group.
@@ -67,7 +68,7 @@ async function trySkipNodesWithoutPackages(
     const error: unknown = result?.status === 'rejected' ? result.reason : undefined;
     if (!(error instanceof PauseError) || (error.code !== 'refresh.failed' && error.code !== 'fetch.failed')) return [];
     if (hasWave({ waves }, 'before', node)) return [];
-    const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, schedule)}`);
+    const { headline, evidence, advice } = toPauseReason(error.draft, cmd`proxroll run${formatNodeRetryOption(node, schedule)}`);
     return { nodes: [node], skips: 'node' as const, headline, evidence, advice };
   });
   const succeeded = results.filter(({ status }) => status === 'fulfilled').length;

@@ -2,8 +2,9 @@
 import { listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
+import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 
-const thenResume = '; then: proxroll resume';
+const thenResume = rich`; then: ${cmd`proxroll resume`}`;
 
 /** These checks describe the condition of a node, which an update may have caused. */
 const healthChecks: readonly string[] = [
@@ -38,17 +39,17 @@ export function createBlockedPause(blocking: readonly Finding[], shown = blockin
   return new ChecksBlockedError(shown, {
     headline: shown.map(({ headline }) => headline).join('; '),
     evidence: shown.map(({ evidence }) => evidence).join('; '),
-    advice: `${joinAdvice(shown)}${isComplete ? '' : thenResume}`,
+    advice: rich`${joinAdvice(shown)}${isComplete ? '' : thenResume}`,
     ...(acceptable.length === 0 ? {} : { acceptable }),
     ...(suspects.length === 0 ? {} : { suspects: [...new Set(suspects)] }),
   });
 }
 
 /** A run that still waits for its blockers to clear does not have to be resumed. */
-export function getAdviceWhileWaiting(pause: PauseError): string {
+export function getAdviceWhileWaiting(pause: PauseError): RichText {
   return pause instanceof ChecksBlockedError ? joinAdvice(pause.blockers) : pause.reason.advice;
 }
 
-function joinAdvice(findings: readonly Finding[]): string {
-  return [...new Set(findings.map(({ advice }) => advice))].join('; ');
+function joinAdvice(findings: readonly Finding[]): RichText {
+  return joinText([...new Set(findings.map(({ advice }) => advice))], '; ');
 }

@@ -31,8 +31,9 @@ import { findKernelReplacingPin } from '../plan/kernel-pin.ts';
 import { findActiveKernelTrialBoot } from './reboot/kernel-trial.ts';
 import { waitForNodeFacts } from './wait-for-checks.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../../model/run/rollback.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
-const rejectionAdvice = 'check the quorum with pvecm status, and the list with proxroll reject; then: proxroll resume';
+const rejectionAdvice = rich`check the quorum with ${cmd`pvecm status`}, and the list with ${cmd`proxroll reject`}; then: ${cmd`proxroll resume`}`;
 
 function describeFailedRejection(node: string): string {
   return `the bad version could not be rejected, so ${node} was not rolled back`;
@@ -106,7 +107,7 @@ export const pinKernelHandler: StepHandler<PinKernelStep, PinDecision> = {
   onTimeout: createPauseOnTimeoutHandler(
     'rollback.failed',
     (node) => `the previous kernel could not be pinned on ${node}`,
-    (node) => `on ${node}: proxmox-boot-tool status, and repair what it reports; then: proxroll resume`,
+    (node) => rich`on ${node}: ${cmd`proxmox-boot-tool status`}, and repair what it reports; then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -123,7 +124,7 @@ async function isPinOwnOrThrow({ node, kernel }: PinKernelStep, pins: KernelPins
   throw new PauseError('rollback.failed', {
     headline: `someone has pinned another kernel on ${node} since the rollback was planned`,
     evidence: `${foreign} is pinned`,
-    advice: `to keep that pin: proxroll cancel; or on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh; then: proxroll resume`,
+    advice: rich`to keep that pin: ${cmd`proxroll cancel`}; or on ${node}: ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}; then: ${cmd`proxroll resume`}`,
   });
 }
 
@@ -160,7 +161,7 @@ export const unpinKernelHandler: StepHandler<UnpinKernelStep, UnpinDecision> = {
   onTimeout: createPauseOnTimeoutHandler(
     'rollback.failed',
     (node) => `the kernel pin of an earlier rollback could not be lifted on ${node}`,
-    (node) => `on ${node}: proxmox-boot-tool status, and repair what it reports; then: proxroll resume`,
+    (node) => rich`on ${node}: ${cmd`proxmox-boot-tool status`}, and repair what it reports; then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -176,11 +177,11 @@ export async function assertKernelRolledBack(node: string, context: RunContext):
   if (running === rollback.to && expected === rollback.to) return;
   // The node may have booted the bad kernel before the pin was written. A reboot that the plan did not show needs a new plan.
   const lacksReboot = expected === rollback.to && context.state().steps.get(buildNodeStepId(node, 'reboot')) === undefined;
-  const retry = lacksReboot ? 'to plan its reboot' : `on ${node}: proxmox-boot-tool kernel list; to try again`;
+  const retry = lacksReboot ? 'to plan its reboot' : rich`on ${node}: ${cmd`proxmox-boot-tool kernel list`}; to try again`;
   throw new PauseError('rollback.failed', {
     headline: `${node} is not rolled back to kernel ${rollback.to}`,
     evidence: `it runs ${running}, and will boot ${expected}${lacksReboot ? '; this rollback was planned without a reboot' : ''}`,
-    advice: `${retry}: ${formatRollbackCommand(toRollbackRequest(rollback))}; to leave the node as it is: proxroll cancel`,
+    advice: rich`${retry}: ${formatRollbackCommand(toRollbackRequest(rollback))}; to leave the node as it is: ${cmd`proxroll cancel`}`,
   });
 }
 

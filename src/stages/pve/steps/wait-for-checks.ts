@@ -39,6 +39,7 @@ import {
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
 import { createBlockedPause, getAdviceWhileWaiting } from './blocked-pause.ts';
+import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -102,7 +103,7 @@ export function waitForChecksToPass(
     wasSlow = isSlow;
     const shown = hideFollowOnFindings(blocking, cluster, context.runtime.config);
     const headline = shown.map((finding) => finding.headline).join('; ');
-    const advice = [...new Set(shown.map(({ advice }) => advice))].join('; ');
+    const advice = joinText([...new Set(shown.map(({ advice }) => advice))], '; ');
     return {
       waitingFor: `this problem to clear: ${headline}`,
       advice,
@@ -343,7 +344,7 @@ export function waitForNodeFacts(node: string, context: RunContext, maxStateAgeM
             : `${node} is not responding`,
           evidence: unread,
           suspects: [node],
-          advice: `check ${node}, then: proxroll resume`,
+          advice: rich`check ${node}, then: ${cmd`proxroll resume`}`,
         });
       },
     };
@@ -437,7 +438,7 @@ async function readUnsettledHaState(nodes: readonly string[], context: RunContex
     return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    const advice = 'check the output of ha-manager status, then: proxroll resume';
+    const advice = rich`check the output of ${cmd`ha-manager status`}, then: ${cmd`proxroll resume`}`;
     return { evidence: error.message, advice, progress: [], isPermanent: false, services: Number.POSITIVE_INFINITY };
   }
 }

@@ -9,6 +9,7 @@ import { createRedactor } from '../../../model/text/redact.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { HttpClient, HttpResponse, HttpRequest } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, sendWebServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
+import { cmd, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface UnifiControllerAddress {
   /** The controller's name under `machines` in the configuration. */
@@ -164,7 +165,7 @@ export class UnifiController {
     return sendWebServiceRequest(
       this.http,
       { ...request, deadlineMs: requestTimeoutMs, effect, accepted: true, maxBodyLength: maxResponseBytes },
-      (detail) => this.#permanentError(detail, `proxroll trust ${this.address.name}`),
+      (detail) => this.#permanentError(detail, cmd`proxroll trust ${this.address.name}`),
     );
   }
 
@@ -196,7 +197,7 @@ export class UnifiController {
     return new WebServiceError('silent', what, '');
   }
 
-  #permanentError(headline: string, advice: string): WebServiceError {
+  #permanentError(headline: string, advice: RichText): WebServiceError {
     return new WebServiceError('refused', headline, advice);
   }
 }

@@ -13,6 +13,7 @@ import { assessDeviceOutage } from '../outage-impact.ts';
 import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
 import { getUnifiControllerForStep, pauseRunOnUnifiControllerError } from './device-access.ts';
 import { fetchLastControllerBackupTimeMs, createControllerBackup } from '../clients/site-api.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /** The clocks of two devices may differ by this much. */
 const clockSkewS = 30;
@@ -45,7 +46,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
   onTimeout: createPauseOnTimeoutHandler(
     'reboot.unsafe',
     (node) => `${node} was not restarted`,
-    'check the status of the device in the UniFi controller, then: proxroll run --stage unifi',
+    rich`check the status of the device in the UniFi controller, then: ${cmd`proxroll run --stage unifi`}`,
   ),
 };
 

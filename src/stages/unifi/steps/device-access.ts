@@ -8,6 +8,7 @@ import type { NetworkDeviceRef, MachineStep } from '../../../model/plan/step.ts'
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { getUnifiControllerSession } from '../topology.ts';
+import { cmd } from '../../../model/text/rich-text.ts';
 
 export interface UnifiDeviceSnapshot {
   readonly controller: UnifiController;
@@ -25,7 +26,7 @@ export function getUnifiControllerForStep(
   throw new PauseError('reboot.refused', {
     headline: `cannot log in to the controller of ${node}`,
     evidence: `the credentials for ${device?.controller ?? 'its controller'} cannot be read`,
-    advice: 'proxroll config check',
+    advice: cmd`proxroll config check`,
   });
 }
 

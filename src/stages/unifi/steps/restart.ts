@@ -21,6 +21,7 @@ import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiC
 import { waitForDuration, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { assertWindowOpen } from '../../../engine/maintenance-windows/time-left.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * How many seconds a device gets to act on a restart or firmware command, measured by the controller's clock. If the device still reports
@@ -105,7 +106,7 @@ export const restartUnifiDeviceHandler: MachineStepHandler = {
       throw new PauseError('plan.moved', {
         headline: `the firmware available for ${step.node} has changed since the plan was made`,
         evidence: `${device.newer ?? 'none'} instead of ${id.version}`,
-        advice: `start proxroll run${formatScheduleOption(context.state().schedule?.name)} again to make a new plan`,
+        advice: rich`start ${cmd`proxroll run${formatScheduleOption(context.state().schedule?.name)}`} again to make a new plan`,
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();

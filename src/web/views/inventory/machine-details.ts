@@ -13,9 +13,10 @@ import { describeMachineKind } from './machine-link.ts';
 import { renderCves, renderLeftOutReason, renderPackageTable, renderUpdateClass, renderVersionChange } from '../package-table.ts';
 import { formatDrainNote, listStatusLabels } from '../../../report/updates/overview.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../../model/kernels/kernel-pin.ts';
-import { renderAdvice, renderLabelledAdvice } from '../../../report/html/advice.ts';
+import { renderAdvice } from '../../../report/html/advice.ts';
 import { renderProblemCards } from './open-problems.ts';
 import { isWorsening } from '../../../model/records/machine-record.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export function renderMachineDetails(
   assessed: AssessedRow,
@@ -26,7 +27,7 @@ export function renderMachineDetails(
 ): SafeHtml {
   const { row, whyUnknown, isCommandOnly, problems = [] } = assessed;
   const facts = listFacts(assessed, isRestricted, nowMs, areRunsSuspended).map(
-    ([name, text]) => markup`<dt>${name}</dt><dd>${renderLabelledAdvice(capitalizeSentence(text))}</dd>`,
+    ([name, text]) => markup`<dt>${name}</dt><dd>${renderAdvice(capitalizeSentence(text))}</dd>`,
   );
   return markup`<article>
     ${renderHeading({ tone: getRowTone(assessed), status: listStatusLabels(assessed).join('; '), context: describeMachineKind(row), title: row.name || row.title })}
@@ -53,7 +54,7 @@ function listFacts(
   isRestricted: boolean,
   nowMs: number,
   areRunsSuspended: boolean,
-): readonly (readonly [name: string, text: string])[] {
+): readonly (readonly [name: string, text: RichText])[] {
   const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const formatTime = (atMs: number) => `${formatDateTime(atMs)} (${formatAge(atMs, nowMs)})`;
   const listPackages = (label: string, names: readonly string[] = []) =>
@@ -61,9 +62,9 @@ function listFacts(
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
   const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; next: ')}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
-  const restartNote = advice === undefined ? '' : `, but not restarted for this${isRestricted ? '' : `; next: ${advice}`}`;
+  const restartNote = advice === undefined ? '' : rich`, but not restarted for this${isRestricted ? '' : rich`; next: ${advice}`}`;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
-  const scheduled = areRunsSuspended && row.kind === 'node' ? 'suspended until the drain ends' : `included${by}${restartNote}`;
+  const scheduled = areRunsSuspended && row.kind === 'node' ? 'suspended until the drain ends' : rich`included${by}${restartNote}`;
   const included = isUnscheduled(row) ? 'no schedule patches it' : scheduled;
   return [
     ['Release', release?.name ?? 'unknown'],
@@ -85,7 +86,7 @@ function listFacts(
     ['Restart', needsRestart === undefined ? 'unknown' : needsRestart ? `needed: ${restartReasons.join('; ')}` : 'not needed'],
     ...(kernelPin === undefined
       ? []
-      : [['Kernel', `${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`] as const]),
+      : [['Kernel', rich`${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`] as const]),
     ['Last patched', lastPatchedAtMs === undefined ? 'no record' : formatTime(lastPatchedAtMs)],
     ['Data from', dataAsOfMs === undefined ? 'unknown' : formatTime(dataAsOfMs)],
     ...(drainedSinceMs === undefined ? [] : [['Maintenance', formatDrainNote(row.name, drainedSinceMs)] as const]),

@@ -29,7 +29,8 @@ import { isCheckRunning, isRunStarting, renderStartNotices } from '../start-noti
 import { describePlannedHook } from '../../../model/hooks/hook.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../../../model/guests/backup-job.ts';
-import { renderAdvice, renderLabelledAdvice } from '../../../report/html/advice.ts';
+import { renderAdvice } from '../../../report/html/advice.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 const maxListedGuests = 3;
 
@@ -139,7 +140,7 @@ export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeH
       'Skipped',
       skippedMachines.map((skipped) => ({
         node: skipped.subject,
-        facts: [skipped.why, ...listSkipRemedies(skipped).map((remedy) => `next: ${remedy}`)],
+        facts: [skipped.why, ...listSkipRemedies(skipped).map((remedy) => rich`next: ${remedy}`)],
       })),
     )}
     ${migrations.length === 0 ? emptyHtml : markup`<h2>Migrations</h2>${migrations}`}`;
@@ -157,7 +158,7 @@ function renderTurnList(
   const lines = all.map(({ node, facts }) => {
     const ms = getDurationMs(node);
     const time = ms === undefined ? emptyHtml : markup`<span class="soft">about ${formatRoundedMinutes(ms)}</span>`;
-    return markup`<li><b>${node}</b>${time}${facts.map((fact) => markup`<p>${renderLabelledAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
+    return markup`<li><b>${node}</b>${time}${facts.map((fact) => markup`<p>${renderAdvice(capitalizeSentence(fact))}</p>`)}</li>`;
   });
   const [shown, more] = [lines.slice(0, maxUnfoldedTurns), lines.slice(maxUnfoldedTurns)];
   return markup`<h2>${title}</h2>
@@ -190,6 +191,6 @@ function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { nodePlans }: 
 function renderRehearsalResult({ node, result }: NonNullable<WebUiViewData['rehearsal']>): SafeHtml {
   if (result === undefined) return markup`<p class="note live" data-pending>Rehearsing a run in which ${node} does not come back.</p>`;
   const texts =
-    'refused' in result ? [result.refused, result.evidence ?? '', result.advice] : 'said' in result ? result.said.split('\n') : [];
+    'refused' in result ? [result.refused, result.evidence ?? '', String(result.advice)] : 'said' in result ? result.said.split('\n') : [];
   return renderNote('warn', `If ${node} does not come back`, ...texts);
 }

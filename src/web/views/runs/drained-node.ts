@@ -13,12 +13,13 @@ import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import { formatDateTime } from '../../../report/terminal/time-format.ts';
 import { formatAge, renderHeading, renderTiles, type Tile } from '../components.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 export function renderDrainedNode(state: RunState, drain: DrainStatus, nowMs: number): SafeHtml {
   const { cluster, node: ownNode, paused } = state;
   const { node, sinceMs, movedGuests, shutDownGuests } = drain;
   const hasProblem = !isPausedForMaintenance(state);
-  const toSentence = (text = '') => capitalizeSentence(text, [node]);
+  const toSentence = (text: RichText = '') => capitalizeSentence(text, [node]);
   const tiles: readonly Tile[] = [
     { label: 'Moved to other nodes', value: countGuests(movedGuests), detail: formatMovedGuests(drain) },
     {

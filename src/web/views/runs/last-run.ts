@@ -10,7 +10,7 @@ import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../../page-data.ts';
 import { formatAge } from '../components.ts';
 import { getRunOutcome, hasRunFailures } from '../../../engine/outcome/outcome.ts';
-import { renderAdvice, renderLabelledAdvice } from '../../../report/html/advice.ts';
+import { renderAdvice } from '../../../report/html/advice.ts';
 import { isNoteReported, isTurnReported } from '../../../report/status/repeated-problems.ts';
 import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
 
@@ -66,7 +66,7 @@ function summarizeRun(state: RunState, { cache, problems }: WebUiStoredData) {
             markup`${subject}: ${headline}${advice === '' ? emptyHtml : markup`; next: ${renderAdvice(advice)}`}`,
         ),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
-      ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => renderLabelledAdvice(text)),
+      ...summarizeTemporaryChangeNotificationFacts(state).map(([, text]) => renderAdvice(text)),
     ],
   }));
 }

@@ -6,7 +6,7 @@ import { getMachineResult, formatMachineResult, formatStepName } from '../../../
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { isPausedForMaintenance } from '../../../engine/journal/drained-node.ts';
-import { renderLabelledAdvice } from '../../../report/html/advice.ts';
+import { renderAdvice } from '../../../report/html/advice.ts';
 
 /** Longer sequences of machines with the same status are collapsed. */
 const maxUnfolded = 4;
@@ -50,7 +50,7 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
         ? getMachineResult(row, state).what
         : formatMachineResult(getMachineResult(row, state), row.tookMs);
   if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.node}</b> drained${renderSteps(row, state)}</li>`;
-  return markup`<li class="${row.status}"><b>${row.node}</b> ${renderLabelledAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
+  return markup`<li class="${row.status}"><b>${row.node}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
 
 function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState): SafeHtml {

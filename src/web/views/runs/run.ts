@@ -22,6 +22,7 @@ import { getDrainStatus } from '../../../report/status/drain-status.ts';
 import { renderWaitingSchedules } from '../schedules.ts';
 import { renderDrainedNode } from './drained-node.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
+import type { RichText } from '../../../model/text/rich-text.ts';
 
 /**
  * When the node that runs proxroll reboots, the proxroll service stops. The run still counts as active for this long, which gives
@@ -122,7 +123,7 @@ function renderPausedRun(run: DisplayedRun, pause: RecordedPause, map: ClusterMa
     tone: isProblem ? 'bad' : 'warn',
     status: isProblem ? 'action needed' : 'paused',
     context: `${state.cluster}, paused since ${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}`,
-    title: wasRequested ? 'The run is paused' : toSentence(headline, run),
+    title: String(wasRequested ? 'The run is paused' : toSentence(headline, run)),
     explanation: wasRequested
       ? emptyHtml
       : markup`<p>${toSentence(evidence, run)}</p><p class="advice">${renderAdvice(toSentence(advice, run))}</p>`,
@@ -233,7 +234,7 @@ function renderOtherNodeLinks({ rootFacts }: WebUiViewData): SafeHtml {
 }
 
 /** Capitalizes a text unless it starts with the name of a machine or of the timer. */
-function toSentence(text: string, { rows }: DisplayedRun): string {
+function toSentence(text: RichText, { rows }: DisplayedRun): RichText {
   return capitalizeSentence(text, ['proxroll.timer', ...rows.map(({ node }) => node)]);
 }
 

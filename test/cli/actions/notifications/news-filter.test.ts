@@ -307,7 +307,7 @@ test('reports each reason for a refusal once, and checks it again before the rem
     'error: still open: 2 problems of schedule nightly and schedule monthly',
   ]);
   assert.deepEqual(
-    site.last[0]?.facts.map(({ value }) => value.replace(/, since .*\)/, '')),
+    site.last[0]?.facts.map(({ value }) => String(value).replace(/, since .*\)/, '')),
     ['rechecked a,b', 'outcome: offline; next: see: pvecm status'],
   );
   site.options = { recheck: () => Promise.resolve(undefined) };

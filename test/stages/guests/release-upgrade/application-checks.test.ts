@@ -5,10 +5,10 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { listAdviceCommands } from '../../../../src/model/text/advice-parts.ts';
 import { releaseSurveyQuery, releaseSurveyScript } from '../../../../src/stages/guests/clients/release-survey.ts';
 import { checkApplications } from '../../../../src/stages/guests/release-upgrade/application-checks.ts';
 import { parsed } from '../../../clients/command-results.ts';
+import { listCommands } from '../../../../src/model/text/rich-text.ts';
 
 /** Like the real `venv --upgrade`, it rewrites the configuration first, and then fails on a dangling link. */
 const python = String.raw`[ "$2" = venv ] || exit 0
@@ -40,7 +40,7 @@ test('lists an environment of python3.11 until its repair has succeeded', (conte
   const listRepairs = (): readonly string[] =>
     checkApplications(parsed(releaseSurveyQuery, run(releaseSurveyScript).stdout), {}, [])
       .filter(({ headline }) => headline.includes(venv))
-      .flatMap(({ advice }) => listAdviceCommands(advice));
+      .flatMap(({ advice }) => listCommands(advice));
 
   const [repair = ''] = listRepairs();
   for (const failing of ['freeze', 'install']) {

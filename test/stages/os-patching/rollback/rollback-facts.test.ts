@@ -160,6 +160,7 @@ test('says which ZFS snapshots a manual rollback destroys, and how', async () =>
     return (
       describeKeptGuestSnapshot(turn.buildStep('prove'), turn.harness.context, { zfs })
         .map(formatCause)[0]
+        ?.toString()
         ?.replace(/.*snapshots of this guest|; qm rollback.*/g, '') ?? ''
     );
   };

@@ -71,7 +71,7 @@ for (const [failed, log] of [
   test(`points to the right log after ${failed} has failed`, async () => {
     const turn = await createWithSnapshot();
     await turn.harness.startStep(turn.buildStep(failed));
-    assert.match(plan(turn, failed, 'upgrade.failed')?.undone.advice ?? '', log);
+    assert.match(String(plan(turn, failed, 'upgrade.failed')?.undone.advice ?? ''), log);
   });
 
 test('saves the log, shuts the guest down, rolls it back and starts it', async () => {

@@ -108,7 +108,7 @@ test('a check sees the changes that the rollback takes over as its own, until th
 test('only a pool that is damaged for good gets the advice to replace no disk', () => {
   const findings = [blocker, { ...blocker, passes: true }, { ...blocker, severity: 'unknown' }] as const;
   assert.deepEqual(
-    runCheckForRollback('zfs', () => findings, context, ofKernel).map(({ advice }) => advice.includes('replace no disk')),
+    runCheckForRollback('zfs', () => findings, context, ofKernel).map(({ advice }) => String(advice).includes('replace no disk')),
     [true, false, false],
   );
 });

@@ -81,5 +81,5 @@ test('pauses if the requested move of this guest from this node keeps failing', 
   await wait(harness);
   const { code, reason } = await harness.driveToPause(waitForReplicatedHaGuests(step, harness.context));
   assert.equal(code, 'drain.refused');
-  assert.match(reason.advice, /move the guest yourself; then: proxroll resume$/);
+  assert.match(String(reason.advice), /move the guest yourself; then: proxroll resume$/);
 });

@@ -34,7 +34,7 @@ test('announces the stall, without which invariant 23 is broken', async () => {
 });
 
 test('drain: always stops the guest before the server restarts', async () => {
-  assert.doesNotMatch((await run('samba', 'drain: always', 1)).note, /stall/);
+  assert.doesNotMatch(String((await run('samba', 'drain: always', 1)).note), /stall/);
 });
 
 test('another package stalls nothing', async () => assert.equal((await run('curl', '', 0)).note, ''));

@@ -44,7 +44,7 @@ for (const [obligation, packages, keys, steps, named] of turns)
       named,
     );
     assert.equal(
-      /vm 102 is shut down before the upgrade, because upgrading openvswitch-switch/.test(nodePlan?.note ?? ''),
+      /vm 102 is shut down before the upgrade, because upgrading openvswitch-switch/.test(String(nodePlan?.note ?? '')),
       packages.changes.some(({ name }) => name === vswitch.name),
     );
   });

@@ -40,7 +40,7 @@ test('explains why a guest is tied to its node, and what would free it', () => {
   const tied = clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
   assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
-  assert.match(reason?.remedy ?? '', /guests\.policy\.all: migrate-or-shutdown/);
+  assert.match(String(reason?.remedy ?? ''), /guests\.policy\.all: migrate-or-shutdown/);
 });
 
 test('explains that a guest stays because of its policy', () => {

@@ -75,8 +75,8 @@ test("drops a message only if proxroll's own check blocks for the same reason", 
 test('advises replacing systemd-boot only where proxmox-boot-tool manages it', () => {
   const message = { level: 'FAIL', text: 'systemd-boot meta-package installed.' } as const;
   assert.match(
-    judge(message, 'upgraded', [], { kind: 'managed', partitions: [] })[0]?.advice ?? '',
+    String(judge(message, 'upgraded', [], { kind: 'managed', partitions: [] })[0]?.advice ?? ''),
     /^apt-get -y install systemd-boot-efi/,
   );
-  assert.match(judge(message, 'upgraded')[0]?.advice ?? '', /^unless you set up systemd-boot yourself/);
+  assert.match(String(judge(message, 'upgraded')[0]?.advice ?? ''), /^unless you set up systemd-boot yourself/);
 });

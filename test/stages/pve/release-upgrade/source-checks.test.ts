@@ -41,7 +41,7 @@ for (const [title, upgrade, expected] of upgrades)
 test("blames Debian's kernel package if proxmox-ve would be removed", () => {
   const withDebianKernel = { ...node, installed: { ...installed, 'linux-image-amd64': '6.1' } };
   const [problem] = checkSimulatedUpgrade(withDebianKernel, buildTrial({ removals: ['proxmox-ve'] }), false);
-  assert.match(problem?.advice ?? '', /apt-get remove linux-image-amd64$/);
+  assert.match(String(problem?.advice ?? ''), /apt-get remove linux-image-amd64$/);
 });
 
 test('treats a failed simulation and a failed trial as unknown', () => {

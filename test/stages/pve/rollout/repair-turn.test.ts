@@ -131,7 +131,7 @@ test('offers the rollback of each other node that runs the same kernel and has l
     on('pve7', bad),
   ];
   const { reason } = addRepairProgress(buildPause(), { ...context, getClusterState: () => clusterState({ nodes }) });
-  assert.deepEqual(reason.advice.split('; '), [
+  assert.deepEqual(String(reason.advice).split('; '), [
     'start it',
     'to repair pve3 first, which runs the same kernel: proxroll rollback pve3',
     'to repair pve7 first, which runs the same kernel: proxroll rollback pve7',

@@ -7,6 +7,7 @@ import type { Rollback } from '../../../../src/model/run/rollback.ts';
 import { assertKernelRolledBack, pinKernelHandler, rejectHandler, unpinKernelHandler } from '../../../../src/stages/pve/steps/rollback.ts';
 import { EngineHarness, type HarnessOptions } from '../../../engine/harness.ts';
 import { bad, buildBadKernelWorld, fixed, good, oldest } from '../rollback/bad-kernel.ts';
+import { isRichText } from '../../../../src/model/text/rich-text.ts';
 
 const versions = ['6.17.4-1', '6.17.4-2'].map((version) => ({ package: 'proxmox-kernel-6.17', version }));
 const reject: RejectStep = { id: 'pve/pve2/reject', kind: 'reject', node: 'pve2', why: '', versions, reason: 'it hangs' };
@@ -212,7 +213,7 @@ for (const [handler, timeout, headline] of [
   test(`the step ${handler} pauses the run at its timeout`, () => {
     const { advice } = timeout.reason;
     assert.deepEqual([timeout.code, timeout.reason.headline], ['rollback.failed', headline]);
-    assert.match(typeof advice === 'string' ? advice : advice('proxroll resume'), /; then: proxroll resume$/);
+    assert.match(String(isRichText(advice) ? advice : advice('proxroll resume')), /; then: proxroll resume$/);
   });
 
 const ofKernel: Rollback = { kind: 'kernel', node: 'pve2', from: bad, to: good, rejects: [] };

@@ -174,7 +174,7 @@ for (const [headline, login, options, kind, failureMessage, advice] of refusals)
         const error = await refusal(fetchUnifiDevices(controller));
         assert.equal(error.kind, kind);
         assert.match(error.message, failureMessage);
-        assert.match(error.advice, advice);
+        assert.match(String(error.advice), advice);
         for (const secret of Object.values(login))
           if (secret !== 'proxroll' && secret.length > 1) assert.ok(!error.message.includes(secret));
       },

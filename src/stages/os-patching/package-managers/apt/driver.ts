@@ -19,6 +19,7 @@ import { readPartialAptUpgrade } from '../../../debian/partial-upgrade.ts';
 import { readPendingPackages } from '../../../debian/pending-packages.ts';
 import type { PackageManagerDriver, PackageRestartFacts } from '../driver.ts';
 import { refreshMachinePackageListsHandler, upgradeMachineHandler } from './steps.ts';
+import { cmd } from '../../../../model/text/rich-text.ts';
 
 export const aptDriver: PackageManagerDriver = {
   family: 'debian',
@@ -29,7 +30,7 @@ export const aptDriver: PackageManagerDriver = {
   refreshArgv: aptUpdateArgv(),
   installedQuery: installedSourcesQuery,
   upgradeSize: {
-    manualCommand: 'apt-get --print-uris dist-upgrade',
+    manualCommand: cmd`apt-get --print-uris dist-upgrade`,
     read: (hostShell, pending) => tryQuery(hostShell, upgradeArchiveSizesQuery(pending)),
   },
   hasHalfInstalledPackages: async (hostShell) => (await runQuery(hostShell, dpkgAuditQuery)) !== '',

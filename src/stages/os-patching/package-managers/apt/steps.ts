@@ -26,6 +26,7 @@ import { readRecordBeforeRun } from '../../../../engine/records/record-store.ts'
 import { findBrokenRepositories } from '../../../../clients/apt/broken-repositories.ts';
 import { isRepositoryOutage } from '../../../../clients/apt/outages.ts';
 import { withStepTraits } from '../driver.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 // The optional callbacks of this handler are omitted. Only cluster nodes need them, because only nodes have guests to move away before an
 // upgrade.
@@ -88,7 +89,7 @@ export const downloadMachinePackagesHandler = withStepTraits(
     onTimeout: createPauseOnTimeoutHandler(
       'fetch.failed',
       (node) => `the packages for ${node} could not be downloaded, so nothing was changed`,
-      (_node, retry) => `run apt-get --download-only dist-upgrade on the machine and fix any errors; then: ${retry}`,
+      (_node, retry) => rich`run ${cmd`apt-get --download-only dist-upgrade`} on the machine and fix any errors; then: ${retry}`,
     ),
   },
 );

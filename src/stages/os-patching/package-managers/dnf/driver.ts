@@ -18,6 +18,7 @@ import {
 } from './clients/dnf.ts';
 import { rpmInstalledQuery, findRunningKernelRpms, type RpmPackage } from './clients/rpm.ts';
 import { readRpmPackagesInUse } from './packages-in-use.ts';
+import { cmd } from '../../../../model/text/rich-text.ts';
 
 export const dnfDriver: PackageManagerDriver = createSolverDriver({
   family: 'fedora',
@@ -34,7 +35,7 @@ export const dnfDriver: PackageManagerDriver = createSolverDriver({
   installedQuery: rpmInstalledQuery,
   readPackagesInUse: readRpmPackagesInUse,
   upgradeSize: {
-    manualCommand: 'dnf --assumeno upgrade',
+    manualCommand: cmd`dnf --assumeno upgrade`,
     read: async (hostShell, pending) =>
       mapQueryResult(await tryQuery(hostShell, dnfArchiveSizeQuery(buildUpgradeRequest(pending))), (totalBytes) => ({
         missingBytes: totalBytes,

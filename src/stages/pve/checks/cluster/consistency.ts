@@ -11,6 +11,7 @@ import {
 } from '../check-context.ts';
 import { formatList, formatDuration } from '../../../../model/text/format.ts';
 import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 const minSupportedMajor = 8;
 
@@ -83,7 +84,7 @@ function describeMixedReleases(versionList: string, isDrain: boolean): FindingWi
         severity: 'blocker',
         ...common,
         evidence: versionList,
-        advice: 'finish the upgrade first; for the remaining steps: proxroll check --release 9',
+        advice: rich`finish the upgrade first; for the remaining steps: ${cmd`proxroll check --release 9`}`,
       };
 }
 
@@ -114,7 +115,7 @@ export const checkNodeClocksInSync: PreflightCheck = (context) => {
           subject: 'cluster',
           headline: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
           evidence: 'timedatectl does not report NTPSynchronized=yes',
-          advice: 'on each of these nodes: systemctl status chrony; chronyc tracking',
+          advice: rich`on each of these nodes: ${cmd`systemctl status chrony`}; ${cmd`chronyc tracking`}`,
         },
   ].flat();
 };
@@ -131,7 +132,7 @@ function checkClockOffset({ allHosts, config, cluster }: PreflightContext): Pref
     subject: 'cluster',
     headline: `the clocks of ${slowest.node} and ${fastest.node} are about ${formatDuration(roundToSeconds(fastest.ms - slowest.ms))} apart`,
     evidence: `${offsets.map(({ node, ms }) => `${node} ${ms >= 0 ? '+' : ''}${ms} ms`).join(', ')}; the limit is ${config.limits.clock_offset_ms} ms`,
-    advice: `on ${slowest.node} and ${fastest.node}: check the time with chronyc tracking, and correct it with chronyc makestep`,
+    advice: rich`on ${slowest.node} and ${fastest.node}: check the time with ${cmd`chronyc tracking`}, and correct it with ${cmd`chronyc makestep`}`,
   };
 }
 
@@ -175,7 +176,7 @@ function compareCorosyncConfigs(
       subject: node,
       headline: `/etc/pve on ${node} differs from the copy on ${ownNode}`,
       evidence: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
-      advice: `on ${node}: systemctl status pve-cluster corosync; journalctl -u pve-cluster`,
+      advice: rich`on ${node}: ${cmd`systemctl status pve-cluster corosync`}; ${cmd`journalctl -u pve-cluster`}`,
     };
   const expectedVersion = clusterFile?.version ?? version;
   if (expectedVersion === undefined || localFile?.version === expectedVersion) return [];
@@ -184,6 +185,6 @@ function compareCorosyncConfigs(
     subject: node,
     headline: `${node} would not rejoin the cluster after its next boot`,
     evidence: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
-    advice: `${diffCommand}; if ${clusterConfigPath} is correct: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
+    advice: rich`${diffCommand}; if ${clusterConfigPath} is correct: ${cmd`cp ${clusterConfigPath} ${localConfigPath}`}, then ${cmd`corosync-cfgtool -R`}`,
   };
 }

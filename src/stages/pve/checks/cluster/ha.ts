@@ -22,6 +22,7 @@ import { isToleratedOfflineNode } from './offline-nodes.ts';
 import { findInterventionNode } from '../../../../model/run/purpose.ts';
 import { findNodeRollback, getPurpose } from '../../../../model/run/run-spec.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
@@ -53,7 +54,7 @@ export const checkHaManagerHealth: PreflightCheck = (context) => {
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
 function checkHaMaster(ha: ActiveHa, { cluster }: PreflightContext): PreflightCheckFindings {
-  const advice = 'on each node: systemctl status pve-ha-crm; one node must become the HA master';
+  const advice = rich`on each node: ${cmd`systemctl status pve-ha-crm`}; one node must become the HA master`;
   if (ha.master === undefined || ha.master === '')
     return {
       severity: 'blocker',
@@ -75,7 +76,7 @@ function checkHaMaster(ha: ActiveHa, { cluster }: PreflightContext): PreflightCh
     headline: `the HA master ${ha.master} does not respond`,
     evidence: `the HA master last reported ${formatDuration(ha.masterAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
     advice: cluster.nodes.some(({ name, online }) => name === ha.master && online)
-      ? `on ${ha.master}: systemctl status pve-ha-crm`
+      ? rich`on ${ha.master}: ${cmd`systemctl status pve-ha-crm`}`
       : advice,
   };
 }
@@ -90,7 +91,7 @@ function checkHaNode(
     return !hasActiveServices
       ? []
       : [buildReadFailureFinding(name, `the HA manager reports no status for ${name}`, 'ha-manager status does not list it')];
-  const toBlocker = (headline: string, evidence: string, advice: string): readonly FindingWithoutCheckName[] => [
+  const toBlocker = (headline: string, evidence: string, advice: RichText): readonly FindingWithoutCheckName[] => [
     { severity: 'blocker', subject: name, headline, evidence, advice },
   ];
   const { scope, ownedByRun } = context;
@@ -108,7 +109,7 @@ function checkHaNode(
     if (node.maintenanceRequested && node.state === 'maintenance' && !mayDisplaceGuests(context)) return [];
     // An LRM that the run keeps from starting cannot report that the maintenance has ended.
     if (!node.maintenanceRequested && isLrmBlocked(name, scope.temporaryChanges ?? [])) return [];
-    const next = `when the maintenance is finished: ha-manager crm-command node-maintenance disable ${posixQuote(name)}`;
+    const next = rich`when the maintenance is finished: ${cmd`ha-manager crm-command node-maintenance disable ${posixQuote(name)}`}`;
     return toBlocker(
       `${name} is in HA maintenance mode, which this run did not enable`,
       `HA state: ${node.state}, LRM mode: ${node.lrmMode}`,
@@ -126,25 +127,25 @@ function checkHaNode(
     return toBlocker(
       'HA is disarmed',
       `the HA service (pve-ha-lrm) on ${name} is in disarm mode`,
-      'to re-enable HA, run: ha-manager crm-command arm-ha',
+      rich`to re-enable HA, run: ${cmd`ha-manager crm-command arm-ha`}`,
     );
   if (node.lrmMode !== 'active')
     return toBlocker(
       `the HA service (pve-ha-lrm) on ${name} is not active`,
       `its mode is ${node.lrmMode}`,
-      `wait a minute; then on ${name}: systemctl status pve-ha-lrm`,
+      rich`wait a minute; then on ${name}: ${cmd`systemctl status pve-ha-lrm`}`,
     );
   if (node.lrmState === 'lost_agent_lock')
     return toBlocker(
       `the HA service (pve-ha-lrm) on ${name} has lost its lock, so the node may be fenced (forcibly reset)`,
       `its state is ${node.lrmState}`,
-      `on ${name}: journalctl -u pve-ha-lrm -u pve-cluster -u corosync`,
+      rich`on ${name}: ${cmd`journalctl -u pve-ha-lrm -u pve-cluster -u corosync`}`,
     );
   if (node.lrmAgeS > staleAfterS)
     return toBlocker(
       `the HA service (pve-ha-lrm) on ${name} does not respond`,
       `pve-ha-lrm last reported ${formatDuration(node.lrmAgeS * 1000)} ago; it should report at least every ${staleAfterS} s`,
-      `on ${name}: systemctl status pve-ha-lrm`,
+      rich`on ${name}: ${cmd`systemctl status pve-ha-lrm`}`,
     );
   return [];
 }
@@ -170,7 +171,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   const maintenanceNode = getHaFailbackNode(service);
   if (service.requested === 'ignored') return [];
   const evidence = `its state is ${state}${node === '' ? '' : ` on ${node}`}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
-  const toBlocker = (headline: string, advice: string): readonly FindingWithoutCheckName[] => [
+  const toBlocker = (headline: string, advice: RichText): readonly FindingWithoutCheckName[] => [
     { severity: isServiceInRun(service, context) ? 'blocker' : 'warning', subject: sid, headline, evidence, advice },
   ];
   if (state === 'error') {
@@ -182,7 +183,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
       subject: sid,
       headline: `the HA manager could not start or move ${sid}`,
       evidence,
-      advice: `find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
+      advice: rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
       // A later error may come from the update, and so concerns more than its guest.
       ...(context.scope.when === 'start' ? { guests: guests.map(formatGuestTitle) } : {}),
     };
@@ -197,7 +198,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
   if (['migrate', 'relocate'].includes(state) && ha.nodes[node]?.lrmMode === 'restart')
     return toBlocker(
       `the move of ${sid} and the restart of pve-ha-lrm on ${node} may be waiting for each other`,
-      `if ${node} has no migration task, cancel the move: ha-manager set ${posixQuote(sid)} --state ignored; once pve-ha-lrm has restarted: ha-manager set ${posixQuote(sid)} --state ${posixQuote(service.requested)}`,
+      rich`if ${node} has no migration task, cancel the move: ${cmd`ha-manager set ${posixQuote(sid)} --state ignored`}; once pve-ha-lrm has restarted: ${cmd`ha-manager set ${posixQuote(sid)} --state ${posixQuote(service.requested)}`}`,
     );
   if (transitionalStates.includes(state) || target !== undefined)
     return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows the service as started or stopped');

@@ -2,6 +2,7 @@
 import { isHaRebalanceEnabled, withHaRebalanceDisabled } from '../../clients/ha-scheduler.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
   [checkProxlbService(context), checkHaRebalancing(context)].flat();
@@ -10,23 +11,23 @@ export const checkGuestLoadBalancersInactive: PreflightCheck = (context) =>
 function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: PreflightContext): readonly FindingWithoutCheckName[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
   const evidence = `crs is ${crs} in datacenter.cfg`;
-  const disableCommand = `pvesh set /cluster/options --crs ${posixQuote(withHaRebalanceDisabled(crs))}`;
+  const disableCommand = cmd`pvesh set /cluster/options --crs ${posixQuote(withHaRebalanceDisabled(crs))}`;
   const toFinding = (
     severity: FindingWithoutCheckName['severity'],
     headline: string,
-    advice: string,
+    advice: RichText,
   ): readonly FindingWithoutCheckName[] => [{ severity, subject: 'cluster', headline, evidence, advice }];
   if (!config.deactivate_rebalance)
     return toFinding(
       'blocker',
       'automatic HA rebalancing is on and would move guests during the run',
-      `set deactivate_rebalance: true to disable it during the run, or disable it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${posixQuote(crs)}`,
+      rich`set deactivate_rebalance: true to disable it during the run, or disable it yourself: ${disableCommand}; afterwards: ${cmd`pvesh set /cluster/options --crs ${posixQuote(crs)}`}`,
     );
   if (scope.when === 'before-node')
     return toFinding(
       'blocker',
       'automatic HA rebalancing was re-enabled after this run disabled it',
-      `find out who enabled rebalancing, then disable it again: ${disableCommand}`,
+      rich`find out who enabled rebalancing, then disable it again: ${disableCommand}`,
     );
   return toFinding('info', 'automatic HA rebalancing will be disabled during the run', '');
 }
@@ -50,7 +51,7 @@ const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
         subject: node,
         headline: `ProxLB is running on ${node} again, although this run stopped it`,
         evidence,
-        advice: `find out who started ProxLB, then on ${node}: systemctl stop proxlb.service`,
+        advice: rich`find out who started ProxLB, then on ${node}: ${cmd`systemctl stop proxlb.service`}`,
       };
     return { severity: 'info', subject: node, headline: `ProxLB on ${node} will be stopped during the run`, evidence, advice: '' };
   });

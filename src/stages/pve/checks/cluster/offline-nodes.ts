@@ -6,6 +6,7 @@ import type { FindingWithoutCheckName, PreflightContext } from '../check-context
 import { patchesNodes } from '../run-scope.ts';
 import { assessQuorumWithoutNode } from './quorum-votes.ts';
 import { isNodeExcluded, suggestNodeSetting } from '../../../../config/node-settings.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export function isToleratedOfflineNode(node: NodeFacts, context: PreflightContext): boolean {
   return !node.online && judgeNode(node, context) === 'tolerated';
@@ -48,10 +49,10 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
     return {
       ...offline,
       severity: 'blocker',
-      advice: `on ${name}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster`,
+      advice: rich`on ${name}: ${cmd`journalctl -b -u corosync -u pve-cluster`}; bring the node back into the cluster`,
     };
-  const remove = `only if it is permanently gone and will never boot again: pvecm delnode ${name}`;
-  const advice = `${start}; ${remove}`;
+  const remove = rich`only if it is permanently gone and will never boot again: ${cmd`pvecm delnode ${name}`}`;
+  const advice = rich`${start}; ${remove}`;
   if (verdict === 'votes-overridden')
     return {
       ...offline,

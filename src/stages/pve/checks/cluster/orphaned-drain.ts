@@ -15,6 +15,7 @@ import {
 import type { PauseReason } from '../../../../model/run/pause.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../../model/run/temporary-change.ts';
 import { findPresentCeph, listNodeOsds } from '../../discovery/nodes/node-selectors.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** Returns why `undrain` must not release the node. */
 export function findOrphanedDrainObstacle(
@@ -28,21 +29,21 @@ export function findOrphanedDrainObstacle(
   return {
     headline: `${finding.headline}, so it stays drained`,
     evidence: `${describeLostJournal(drain)}; the node is up, and its packages are fully installed`,
-    advice: `check its services, storages and network yourself, then: proxroll undrain ${drain.node} --accept ${finding.id}`,
+    advice: rich`check its services, storages and network yourself, then: ${cmd`proxroll undrain ${drain.node} --accept ${finding.id}`}`,
   };
 }
 
 /** These are the checks of `undrain` that need no state from before the drain. */
 function findUnfinishedWork(name: string, cluster: ClusterState): PauseReason | undefined {
-  const refuse = (headline: string, evidence: string, fix: string): PauseReason => ({
+  const refuse = (headline: string, evidence: string, fix: RichText): PauseReason => ({
     headline: `${headline}, so it stays drained`,
     evidence,
-    advice: `${fix}, then: proxroll undrain ${name}; to release it unverified: proxroll cancel`,
+    advice: rich`${fix}, then: ${cmd`proxroll undrain ${name}`}; to release it unverified: ${cmd`proxroll cancel`}`,
   });
   const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) return refuse(`${name} is no longer a member of the cluster`, '', 'join it to the cluster again');
   if (!node.host.answered) return refuse(`${name} does not respond`, node.host.why, `switch ${name} on or check its console`);
-  if (!node.online) return refuse(`${name} has not rejoined the cluster`, '', `check pvecm status on ${name}`);
+  if (!node.online) return refuse(`${name} has not rejoined the cluster`, '', rich`check ${cmd`pvecm status`} on ${name}`);
   if (isAwaitingReleaseReboot(node)) return refuse(`${name} has not rebooted into its new release`, '', `reboot ${name}`);
   const { dpkgAudit, pveVersion } = node.host.facts;
   return findUnfinishedMaintenance(name, {
@@ -81,7 +82,7 @@ function listHaMaintenance(node: string, cluster: ClusterState): readonly Tempor
   // Every drain that turns on HA maintenance also blocks the node's LRM.
   const block = { kind: 'lrm-blocked', node } as const;
   if (guests.length === 0) return [{ kind: 'ha-maintenance', node }, block];
-  const precondition = `bring ${node} up on the release of the other nodes, or suspend HA (${formatHaIgnoreCommands(guests)})`;
+  const precondition = rich`bring ${node} up on the release of the other nodes, or suspend HA (${formatHaIgnoreCommands(guests)})`;
   return [{ kind: 'ha-maintenance', node, precondition }, block];
 }
 

@@ -6,6 +6,7 @@ import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightCheckFindings, type PreflightContext } from '../check-context.ts';
 import { getNodeSettings } from '../../../../config/node-settings.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** ProxPatch reboots all nodes of the cluster from the one that it runs on, so excluded nodes are checked too. */
 export const checkProxpatch: PreflightCheck = (context) => [checkReachableNodes(context), checkUnreachableNodes(context)].flat();
@@ -22,14 +23,14 @@ function checkReachableNodes(context: PreflightContext): PreflightCheckFindings 
 
 function checkService(node: string, service: ProxpatchFacts['service']): PreflightCheckFindings {
   if (service === 'off') return [];
-  const command = `on ${node}: systemctl disable --now proxpatch.service`;
+  const command = rich`on ${node}: ${cmd`systemctl disable --now proxpatch.service`}`;
   return service === 'active'
     ? {
         severity: 'blocker',
         subject: node,
         headline: `ProxPatch is running on ${node} and could reboot a second node during the run`,
         evidence: 'proxpatch.service is active',
-        advice: `make sure that it is not patching right now (journalctl -u proxpatch), then ${command}`,
+        advice: rich`make sure that it is not patching right now (${cmd`journalctl -u proxpatch`}), then ${command}`,
       }
     : {
         severity: 'blocker',

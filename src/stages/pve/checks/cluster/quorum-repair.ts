@@ -2,6 +2,7 @@
 import type { QuorumFacts } from '../../../../model/cluster/cluster-state.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { assessQuorumWithoutNode, sumVotes, type VotingNode } from './quorum-votes.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 interface Voters {
   readonly nodes: readonly VotingNode[];
@@ -13,12 +14,12 @@ interface Voters {
 }
 
 interface VoterChange {
-  readonly how: string;
+  readonly how: RichText;
   readonly apply: (voters: Voters) => Voters;
 }
 
 export interface QuorumRepair {
-  readonly how: string;
+  readonly how: RichText;
   /** The nodes that do not have exactly one vote, if that is a part of the problem. */
   readonly unequalNodes: readonly VotingNode[];
 }
@@ -27,7 +28,7 @@ export const moveQdeviceAdvice = 'run corosync-qnetd on a machine outside the cl
 
 const moveQdevice: VoterChange = { how: moveQdeviceAdvice, apply: (voters) => ({ ...voters, qdeviceNode: undefined }) };
 const addQdevice: VoterChange = {
-  how: 'add a quorum device (pvecm qdevice setup)',
+  how: rich`add a quorum device (${cmd`pvecm qdevice setup`})`,
   apply: (voters) => ({ ...voters, qdeviceVotes: 1, isTwoNode: false }),
 };
 
@@ -62,7 +63,13 @@ export function findQuorumRepair(facts: { readonly quorum: QuorumFacts } & Pick<
     const others = kept.filter((other) => other !== change);
     return areEnough(others) ? others : kept;
   }, candidates);
-  return { how: needed.map(({ how }) => how).join(', then '), unequalNodes: needed.includes(equalize) ? unequal : [] };
+  return {
+    how: joinText(
+      needed.map(({ how }) => how),
+      ', then ',
+    ),
+    unequalNodes: needed.includes(equalize) ? unequal : [],
+  };
 }
 
 export function keepsQuorumWithoutQdevice(nodes: readonly VotingNode[]): boolean {

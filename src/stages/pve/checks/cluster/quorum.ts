@@ -22,6 +22,7 @@ import { suggestMigrating } from '../guests/policy-fixes.ts';
 import { findQuorumRepair, keepsQuorumWithoutQdevice, moveQdeviceAdvice } from './quorum-repair.ts';
 import { assessQuorumWithoutNode } from './quorum-votes.ts';
 import { patchesNodes } from '../run-scope.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
@@ -52,26 +53,28 @@ function describeIsolatedNode(evidence: string, { cluster: { ownNode }, allHosts
   const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
   // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
   const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
-  const removalHint = hasOnlyLocalCopy ? '; if it was permanently removed from the cluster: rm /etc/corosync/corosync.conf' : '';
+  const removalHint = hasOnlyLocalCopy
+    ? rich`; if it was permanently removed from the cluster: ${cmd`rm /etc/corosync/corosync.conf`}`
+    : '';
   return {
     severity: 'blocker',
     subject: 'cluster',
     headline: `${ownNode} is configured as a cluster member, but has not joined the cluster`,
     evidence,
-    advice: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring the node back into the cluster first${removalHint}`,
+    advice: rich`on ${ownNode}: ${cmd`journalctl -b -u corosync -u pve-cluster`}; bring the node back into the cluster first${removalHint}`,
   };
 }
 
 function describeUnreliableQdevice(evidence: string, context: PreflightContext): FindingWithoutCheckName {
   const { scope, cluster } = context;
-  const removal = keepsQuorumWithoutQdevice(cluster.nodes) ? ', or remove the device with: pvecm qdevice remove' : '';
+  const removal = keepsQuorumWithoutQdevice(cluster.nodes) ? rich`, or remove the device with: ${cmd`pvecm qdevice remove`}` : '';
   const stopped = blameStoppedGuests(scope.temporaryChanges ?? []);
   return {
     severity: patchesNodes(context) ? 'blocker' : 'warning',
     subject: 'cluster',
     headline: 'the quorum device is not voting reliably',
     evidence: stopped === undefined ? evidence : `${stopped.evidence}; ${evidence}`,
-    advice: `${stopped === undefined ? '' : `${stopped.advice}; otherwise `}make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each)${removal}`,
+    advice: rich`${stopped === undefined ? '' : `${stopped.advice}; otherwise `}make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each)${removal}`,
   };
 }
 
@@ -122,7 +125,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Pref
       subject: node,
       headline: `${headline}, as accept_quorum_loss allows`,
       evidence: `${evidence}; ${consequence}`,
-      advice: `no action needed; to keep the cluster quorate during reboots, ${how}`,
+      advice: rich`no action needed; to keep the cluster quorate during reboots, ${how}`,
     };
   const accept = buildSettingFix(config, 'accept it', ['accept_quorum_loss'], 'true');
   return { ...common, headline, evidence: `${evidence}; ${consequence}`, ...offer({ how }, accept, ...holdBack) };

@@ -5,6 +5,7 @@ import type { Config } from '../../../../config/schema.ts';
 import { getNodeSettings } from '../../../../config/node-settings.ts';
 import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
 import { describeOfflineNode } from './offline-nodes.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** Checks that every node to be patched accepts an SSH login and presents a host key that the cluster knows. */
 export const checkSshAccess: PreflightCheck = ({ cluster, config, checkedNodes }) =>
@@ -32,7 +33,7 @@ function explainSshFailure(
   { code, isSudoRefusal }: Extract<NodeFacts['host'], { answered: false }>,
   { name, address }: NodeFacts,
   config: Config,
-): { readonly headline: string; readonly advice: string; readonly refused: boolean } {
+): { readonly headline: string; readonly advice: RichText; readonly refused: boolean } {
   const target = address ?? name;
   const { ssh_user: user, ssh_keys: keys } = config;
   const port = getNodeSettings(config, name).ssh_port;
@@ -46,22 +47,22 @@ function explainSshFailure(
     case 'host-key':
       return {
         headline: `${name} presents an SSH host key that the cluster does not know`,
-        advice: `make sure that ${target} really is ${name}; if so, run on ${name}: pvecm updatecerts`,
+        advice: rich`make sure that ${target} really is ${name}; if so, run on ${name}: ${cmd`pvecm updatecerts`}`,
         refused: true,
       };
     case 'login': {
       const options = [...(port === 22 ? [] : ['-p', String(port)]), ...keys.flatMap((file) => ['-i', file])];
       const operands = posixQuoteAll([...options, `${user}@${target}`, ...(user === 'root' ? [] : ['sudo', '-n']), 'true']);
-      const test = `make sure that this command works on the local node: ssh -o HostKeyAlias=${name} ${operands}`;
+      const test = rich`make sure that this command works on the local node: ${cmd`ssh -o HostKeyAlias=${name} ${operands}`}`;
       if (isSudoRefusal === true)
         return {
           headline: `${name} lacks the sudo rule for ${user}`,
-          advice: `on the other nodes, install sudo and the rule that this command prints: proxroll config sudoers; then ${test}`,
+          advice: rich`on the other nodes, install sudo and the rule that this command prints: ${cmd`proxroll config sudoers`}; then ${test}`,
           refused: true,
         };
       const key = keys.length === 0 ? "root's public key from this node" : 'the public key that belongs to ssh_keys';
       const install = user === 'root' && keys.length === 0 ? '' : `add ${key} to the authorized_keys of ${user} on the other nodes; then `;
-      return { headline: `${name} refuses the SSH login for ${user}`, advice: `${install}${test}`, refused: true };
+      return { headline: `${name} refuses the SSH login for ${user}`, advice: rich`${install}${test}`, refused: true };
     }
     case 'no-answer':
       return {
@@ -98,10 +99,10 @@ function describeShutdown({ name, host }: NodeFacts, { scope }: PreflightContext
       ...finding,
       headline: `a shutdown or reboot of ${name} is scheduled`,
       evidence: '/run/systemd/shutdown/scheduled exists',
-      advice: `wait until ${name} is back from it, or cancel it on ${name}: shutdown -c`,
+      advice: rich`wait until ${name} is back from it, or cancel it on ${name}: ${cmd`shutdown -c`}`,
     };
   const [why] = [isShuttingDown, isShutdownScheduled].flatMap((fact) => (fact?.known === false ? [fact.why] : []));
   if (why === undefined) return [];
-  const advice = `on ${name}: systemctl is-system-running`;
+  const advice = rich`on ${name}: ${cmd`systemctl is-system-running`}`;
   return { severity: 'unknown', subject: name, headline: `cannot tell whether ${name} is shutting down`, evidence: why, advice };
 }

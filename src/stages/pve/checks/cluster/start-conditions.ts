@@ -8,6 +8,7 @@ import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 import { findForeignDrainLock, formatOrphanedDrainAdvice } from '../../../../model/run/orphaned-drain.ts';
 import { isNodeExcluded, isRebootHeldBack, locateNodeSetting } from '../../../../config/node-settings.ts';
 import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** Blocks a run outside the maintenance windows. */
 export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
@@ -48,11 +49,11 @@ export const checkClusterLock: PreflightCheck = ({ cluster, config, scope, owned
   }
   const wait =
     manualNode === undefined
-      ? `wait for it to finish (on ${node}: proxroll status)`
-      : `when the work is done, run proxroll undrain ${manualNode} on ${node}`;
+      ? rich`wait for it to finish (on ${node}: ${cmd`proxroll status`})`
+      : rich`when the work is done, run ${cmd`proxroll undrain ${manualNode}`} on ${node}`;
   return {
     ...blocker,
-    advice: `${wait}, or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
+    advice: rich`${wait}, or cancel it there with ${cmd`proxroll cancel`}. If ${node} is permanently gone, check what that run left unfinished, then: ${cmd`rm /etc/pve/priv/proxroll-holder.json`}`,
   };
 };
 
@@ -71,7 +72,7 @@ export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun
       subject: node,
       headline: `another run has left systemd units on ${node}, and their jobs may still be running`,
       evidence: formatList(leftoverUnits),
-      advice: `check whether these units are still running on ${node}: systemctl status ${posixQuoteAll(leftoverUnits)}; once they have finished: systemctl stop ${posixQuoteAll(leftoverUnits)}; systemctl reset-failed ${posixQuoteAll(leftoverUnits)}`,
+      advice: rich`check whether these units are still running on ${node}: ${cmd`systemctl status ${posixQuoteAll(leftoverUnits)}`}; once they have finished: ${cmd`systemctl stop ${posixQuoteAll(leftoverUnits)}`}; ${cmd`systemctl reset-failed ${posixQuoteAll(leftoverUnits)}`}`,
     };
   });
 
@@ -90,7 +91,7 @@ const checkRebootHeldBackLate: PreflightCheck = ({ config, scope }) => {
     subject: scope.node,
     headline: `this run has prepared the reboot of ${scope.node}, which the configuration now forbids`,
     evidence: `${locateNodeSetting(config, scope.node, 'reboot')} is never`,
-    advice: 'to end this run without the reboot, run: proxroll cancel; otherwise remove that setting',
+    advice: rich`to end this run without the reboot, run: ${cmd`proxroll cancel`}; otherwise remove that setting`,
   };
 };
 

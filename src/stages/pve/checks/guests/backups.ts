@@ -11,6 +11,7 @@ import { pluralize, formatDuration } from '../../../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { buildNodePlan } from '../../plan/plan.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightContext, type FindingWithoutCheckName } from '../check-context.ts';
+import type { RichText } from '../../../../model/text/rich-text.ts';
 
 interface GuestWithoutBackup {
   readonly guest: GuestFacts;
@@ -52,7 +53,7 @@ function checkNodeBackups(
   const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'planned';
   const severity = isPatched ? 'blocker' : 'warning';
   const isBackingUp = withoutBackup.some(({ guest }) => mayBeBackingUp(guest, cluster.tasks));
-  const advise = (kind: GuestWithoutBackup['kind']): string => formatAdvice(kind, filterByKind(kind, withoutBackup), context);
+  const advise = (kind: GuestWithoutBackup['kind']): RichText => formatAdvice(kind, filterByKind(kind, withoutBackup), context);
   return [
     ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
     ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingWithoutCheckName => {
@@ -68,7 +69,7 @@ function formatAdvice(
   kind: GuestWithoutBackup['kind'],
   entries: readonly GuestWithoutBackup[],
   { cluster }: Pick<PreflightContext, 'cluster'>,
-): string {
+): RichText {
   const guests = entries.map(({ guest }) => guest);
   return formatBackupAdvice(kind, guests, cluster);
 }

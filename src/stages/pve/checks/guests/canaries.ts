@@ -36,6 +36,7 @@ import {
 } from '../check-context.ts';
 import { amendRunSpec, type RunConfig } from '../../../../config/run-config.ts';
 import { getPurpose } from '../../../../model/run/run-spec.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 
 export const checkCanaries: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
@@ -197,7 +198,7 @@ export function describeMissingCanary(
       ...canaries.map(explain),
       ...(earlier === undefined ? [] : [`suspect since its last failure: ${formatPackageVersions(suspects)}`]),
     ].join('; '),
-    advice: `run a guest of guests.canaries on ${nodes.join(' or ')}${policy}${earlier === undefined ? '' : `; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
+    advice: rich`run a guest of guests.canaries on ${nodes.join(' or ')}${policy}${earlier === undefined ? '' : rich`; or, ${formatPackageRollbackAdvice(earlier.node, suspects)}`}`,
     key: { kind: 'canary', names: [kind] },
   };
 }

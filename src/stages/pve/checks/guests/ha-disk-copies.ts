@@ -12,6 +12,7 @@ import { listHaDiskCopyObstacles, predictHaDiskCopies } from '../../placement/ha
 import { getSeverityOfDrainProblem, type FindingWithoutCheckName, type PreflightContext } from '../check-context.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import { suggestFixesForUnmovableGuests } from './unmovable/fixes.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 interface ForbiddenCopy {
   readonly guest: GuestFacts;
@@ -53,12 +54,12 @@ function describeCopies(
   const guests = copies.map(({ guest }) => guest);
   const titles = guests.map(formatGuestTitle);
   const isOne = guests.length === 1;
-  const replicate = `keep a recent replica of ${isOne ? 'the' : 'each'} guest on ${formatList(targets)} (on ${node}: pvesr status)`;
+  const replicate = rich`keep a recent replica of ${isOne ? 'the' : 'each'} guest on ${formatList(targets)} (on ${node}: ${cmd`pvesr status`})`;
   const tested =
     targets.length > 0
       ? [
           ...suggestGuestPolicyFixes(['shutdown', 'migrate-with-disks'], guests, context),
-          { how: `${replicate}${suggestHaPreference(guests, node, context)}` },
+          { how: rich`${replicate}${suggestHaPreference(guests, node, context)}` },
         ]
       : suggestFixesForUnmovableGuests(guests, context);
   const fixes = tested.length > 0 ? tested : [{ how: 'move the disks to shared storage' }];

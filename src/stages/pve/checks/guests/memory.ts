@@ -22,6 +22,7 @@ import {
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export const checkMemoryCapacity: PreflightCheck = (context) => {
   if (context.cluster.membership.kind === 'lone') return [];
@@ -116,14 +117,14 @@ function listHaTargetObstacles(title: string | undefined, sentTo: string, { clus
 }
 
 /** The advice covers every node that the HA manager may pick, because it would otherwise pick the next one with the same problem. */
-function adviseOnUnfitHaTarget(title: string | undefined, sentTo: string, context: PreflightContext): string {
+function adviseOnUnfitHaTarget(title: string | undefined, sentTo: string, context: PreflightContext): RichText {
   const { cluster, config } = context;
   const guest = findGuestByTitle(title, cluster);
   const others = guest === undefined ? [] : listHaDrainTargets(guest, cluster).filter((name) => name !== sentTo);
   const unfit = [sentTo, ...others.filter((name) => listHaTargetObstacles(title, name, context).length > 0)];
   const repair =
     guest && (suggestPreparingTargets(unfit, { guest, cluster, config }) ?? suggestPreparingTargets([sentTo], { guest, cluster, config }));
-  return `${repair ?? `fix the problem on ${sentTo}`}, or exclude ${formatList(unfit)} with an HA rule`;
+  return rich`${repair ?? `fix the problem on ${sentTo}`}, or exclude ${formatList(unfit)} with an HA rule`;
 }
 
 function findGuestByTitle(title: string | undefined, { guests }: ClusterState): GuestFacts | undefined {

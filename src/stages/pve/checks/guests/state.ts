@@ -15,6 +15,7 @@ import {
   type FindingWithoutCheckName,
   type PreflightCheckFindings,
 } from '../check-context.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const checkGuestLocks: PreflightCheck = (context) => {
   const { cluster } = context;
@@ -71,7 +72,7 @@ function describeStaleLock(
   return {
     headline: `${formatGuestTitle(guest)} on ${guest.node} is locked (${guest.lock ?? ''}), but no running task holds the lock`,
     evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
-    advice: `make sure that no task is using it, then on ${guest.node}: ${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`,
+    advice: rich`make sure that no task is using it, then on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`}`,
   };
 }
 
@@ -90,7 +91,7 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
     subject: title,
     headline,
     evidence: why,
-    advice: `check it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
+    advice: rich`check it on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} status ${guest.vmid}`}; then: ${cmd`proxroll check`}`,
   });
   if (!guest.status.known) return toUnknown(`cannot tell whether ${title} is running on ${guest.node}`, guest.status.why);
   const status = guest.status.value;
@@ -100,7 +101,7 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
       subject: title,
       headline: `${title} on ${guest.node} is neither running nor stopped`,
       evidence: `its state is ${status.word}`,
-      advice: `on ${guest.node}: qm status ${guest.vmid} --verbose; then resume, stop or repair it`,
+      advice: rich`on ${guest.node}: ${cmd`qm status ${guest.vmid} --verbose`}; then resume, stop or repair it`,
     };
   if (status.kind === 'stopped' || context.cluster.membership.kind === 'lone') return [];
   const method = chooseEvacuationMethod(guest, context.cluster, context.config);
@@ -118,7 +119,7 @@ function checkGuest(guest: GuestFacts, context: PreflightContext): PreflightChec
 function describePausedGuest(guest: GuestFacts, context: PreflightContext): FindingWithoutCheckName {
   const title = formatGuestTitle(guest);
   const fixes = [
-    { how: `on ${guest.node}: qm resume ${guest.vmid}` },
+    { how: rich`on ${guest.node}: ${cmd`qm resume ${guest.vmid}`}` },
     ...suggestGuestPolicyFixes(['migrate', 'migrate-with-disks'], [guest], context),
   ];
   return {

@@ -6,6 +6,7 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { predictKernelTrialBoot, type KernelTrialBootPrediction } from '../../plan/kernel-trial.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Reports nodes whose boot ID, kernel versions or reboot-required flag cannot be read. proxroll needs these to decide whether a node must
@@ -102,7 +103,7 @@ function describeKernelOutlook(
       subject: node,
       headline,
       evidence: why,
-      advice: `on ${node}: apt-get install ${lacks}; or set new_kernel: boot and keep console access ready`,
+      advice: rich`on ${node}: ${cmd`apt-get install ${lacks}`}; or set new_kernel: boot and keep console access ready`,
     };
   return setting === 'try'
     ? {

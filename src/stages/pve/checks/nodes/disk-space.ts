@@ -18,6 +18,7 @@ import { listKernelReleases } from '../../plan/reboot-reasons.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { Config } from '../../../../config/schema.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
@@ -69,7 +70,7 @@ function checkManagedPartitions(
         subject: node,
         headline: `free space on boot partition ${uuid} of ${node} is unknown`,
         evidence: bootSpace.known ? 'fsck.fat cannot read it' : bootSpace.why,
-        advice: `on ${node}: proxmox-boot-tool status`,
+        advice: rich`on ${node}: ${cmd`proxmox-boot-tool status`}`,
       };
     const requiredBytes = count * Math.min(Math.round(kernelBytes * kernelGrowthFactor), limitBytes);
     if (freeBytes >= requiredBytes) return [];
@@ -78,7 +79,7 @@ function checkManagedPartitions(
       subject: node,
       headline: `boot partition ${uuid} of ${node} has too little space for another kernel`,
       evidence: `${formatBytes(freeBytes)} free; ${formatBytes(requiredBytes)} required; it holds ${versions.join(', ') || 'no kernel'}`,
-      advice: `uninstall an old kernel that it holds, or lower limits.boot_free_mib; to see which are kept, run on ${node}: proxmox-boot-tool kernel list`,
+      advice: rich`uninstall an old kernel that it holds, or lower limits.boot_free_mib; to see which are kept, run on ${node}: ${cmd`proxmox-boot-tool kernel list`}`,
     };
   });
 }
@@ -111,7 +112,7 @@ function checkRootUsage({ node, facts }: ReachableNode, limit: number): Prefligh
     subject: node,
     headline: `root file system of ${node} is ${Math.ceil(used)} % full`,
     evidence: `${formatBytes(root.freeBytes)} of ${formatBytes(root.totalBytes)} free; the limit is ${limit} %`,
-    advice: `free space on ${node} (old kernels: apt autoremove; logs: journalctl --vacuum-size=200M), or raise limits.root_used_percent`,
+    advice: rich`free space on ${node} (old kernels: ${cmd`apt autoremove`}; logs: ${cmd`journalctl --vacuum-size=200M`}), or raise limits.root_used_percent`,
   };
 }
 
@@ -128,7 +129,7 @@ function checkKernelSpace({ node, facts }: ReachableNode, path: string, required
     subject: node,
     headline: `${path} on ${node} has too little space for another kernel`,
     evidence: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} required`,
-    advice: `remove old kernels on ${node} (apt autoremove; proxmox-boot-tool kernel list), or lower limits.boot_free_mib`,
+    advice: rich`remove old kernels on ${node} (${cmd`apt autoremove`}; ${cmd`proxmox-boot-tool kernel list`}), or lower limits.boot_free_mib`,
   };
 }
 

@@ -2,6 +2,7 @@
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, formatDpkgRepairCommands } from '../../../../clients/apt/dpkg.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightScope, type FindingWithoutCheckName } from '../check-context.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** Checks that no package on the node is half configured. */
 export const checkDpkgDatabaseConsistent: PreflightCheck = ({ hosts, scope }) =>
@@ -20,7 +21,7 @@ export const checkDpkgDatabaseConsistent: PreflightCheck = ({ hosts, scope }) =>
         listPackagesInDpkgAudit(dpkgAudit.value).length > 0
           ? `not fully installed: ${formatList(listPackagesInDpkgAudit(dpkgAudit.value))}`
           : lines.slice(0, 3).join(' / '),
-      advice: `on ${node}: ${formatDpkgRepairCommands(dpkgAudit.value)}`,
+      advice: rich`on ${node}: ${formatDpkgRepairCommands(dpkgAudit.value)}`,
     };
   });
 
@@ -55,7 +56,7 @@ export const checkAptHolds: PreflightCheck = ({ hosts }) =>
       subject: node,
       headline: `${pluralize(held.length, 'package')} of Proxmox VE ${held.length === 1 ? 'is' : 'are'} on hold on ${node}`,
       evidence: formatList(held),
-      advice: `if that is not intended, on ${node}: apt-mark unhold ${held.join(' ')}`,
+      advice: rich`if that is not intended, on ${node}: ${cmd`apt-mark unhold ${held.join(' ')}`}`,
     };
   });
 

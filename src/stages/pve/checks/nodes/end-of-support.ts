@@ -4,6 +4,7 @@ import { findProxmoxSupportEnd, formatSupportEnd } from '../../../../model/inven
 import { hasSupportEnded } from '../../../../model/inventory/status.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
 import type { PreflightCheck } from '../check-context.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 
 export const checkEndOfSupport: PreflightCheck = ({ allHosts, cluster, scope }) =>
   allHosts.flatMap(({ node, facts: { pveVersion } }) => {
@@ -17,7 +18,7 @@ export const checkEndOfSupport: PreflightCheck = ({ allHosts, cluster, scope }) 
       evidence: `support ended ${formatSupportEnd(end)}`,
       advice:
         getMajorVersion(pveVersion.value) === oldRelease.pveMajor
-          ? `upgrade to the next major release; to check the cluster and get the commands: ${releaseCheckCommand}`
+          ? rich`upgrade to the next major release; to check the cluster and get the commands: ${releaseCheckCommand}`
           : 'upgrade to the next major release by hand, as https://pve.proxmox.com/wiki/Category:Upgrade describes',
     };
   });

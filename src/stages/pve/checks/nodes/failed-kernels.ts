@@ -16,6 +16,7 @@ import { formatList } from '../../../../model/text/format.ts';
 import { findNewKernel } from '../../plan/reboot-reasons.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 interface UpcomingKernel {
   readonly node: string;
@@ -54,7 +55,7 @@ export function checkFailedKernels(context: PreflightContext): readonly FindingW
         subject: node,
         headline: `kernel ${kernel} ${verb} failed on ${node}, and ${formatList(affected.map((other) => other.node))} would boot it`,
         evidence: `${node}: ${detail}; ${formatSuspectPackages(suspect)}`,
-        advice: `${repair}${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
+        advice: rich`${repair}${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
         key: getSuspectKernelKey(suspect),
       },
     ];
@@ -76,7 +77,7 @@ function describeRejectedKernel(
       subject: node,
       headline: `${node} would boot the rejected kernel ${kernel}`,
       evidence: `it is already installed; ${formatWithholding({ cause: 'rejected', reason: rejection.reason })}`,
-      advice: `to stay on kernel ${running}: proxroll rollback ${node}; or allow it: proxroll reject --lift ${rejection.package}`,
+      advice: rich`to stay on kernel ${running}: ${cmd`proxroll rollback ${node}`}; or allow it: ${cmd`proxroll reject --lift ${rejection.package}`}`,
     },
   ];
 }
@@ -87,7 +88,7 @@ export function describeUnreadableTrials(why: string, update: string): FindingWi
     subject: 'cluster',
     headline: `cannot tell whether ${update} has failed on a node`,
     evidence: why,
-    advice: `if proxroll history shows no such failure: rm /var/lib/proxroll/${updateTrialsPath}`,
+    advice: rich`if proxroll history shows no such failure: ${cmd`rm /var/lib/proxroll/${updateTrialsPath}`}`,
   };
 }
 

@@ -20,6 +20,7 @@ import { getAcceptanceId } from '../../../../gates/admission/acceptance.ts';
 import { formatKernelRollbackAdvice, getSuspectKernelKey, listSuspectKernels } from '../../../../gates/kernels/failed-kernels.ts';
 import { listWatchedNodes } from '../../../../gates/node-health/watched-nodes.ts';
 import { listKernelRecords } from '../../../../model/kernels/update-trials.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scope }) =>
   hosts.flatMap(({ node, facts }): readonly FindingWithoutCheckName[] => {
@@ -38,7 +39,7 @@ export const checkKernelSeries: PreflightCheck = ({ hosts, cluster, config, scop
         subject: node,
         headline: `${node} ${describeKernelSeriesChange(set)}`,
         evidence: [...describeRisks(node, facts, cluster), ...timer].join('; '),
-        advice: `read the known issues of the new series and keep console access ready${decision === 'wait' ? `; to change now: proxroll run${formatScheduleOption(config.spec?.schedule?.name)}` : ''}`,
+        advice: rich`read the known issues of the new series and keep console access ready${decision === 'wait' ? rich`; to change now: ${cmd`proxroll run${formatScheduleOption(config.spec?.schedule?.name)}`}` : ''}`,
       },
     ];
   });
@@ -75,7 +76,7 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
       subject,
       headline: `no node gets a new kernel, because the lead node ${subject} ${lead.online ? 'cannot be inspected' : 'is off'}`,
       evidence: trial.why,
-      advice: `bring ${subject} back, or choose another lead_node; ${skipAdvice}`,
+      advice: rich`bring ${subject} back, or choose another lead_node; ${skipAdvice}`,
     };
   const waiting = hosts.filter(({ node, facts }) => node !== subject && listKernelsWaitingForLead(facts).length > 0);
   const isExcluded = isNodeExcluded(config, subject);
@@ -91,7 +92,7 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
   const who = `${formatShortList(waiting.map(({ node }) => node))} ${waiting.length === 1 ? 'waits' : 'wait'}`;
   const obstacle = lead.host.answered ? findLeadObstacle(subject, lead.host.facts, trial, isNodeNeverRebooted(config, subject)) : undefined;
   const rollback =
-    trial.state === 'failed' ? `; ${formatKernelRollbackAdvice({ node: subject, kernel: trial.kernel }, cluster.nodes)}` : '';
+    trial.state === 'failed' ? rich`; ${formatKernelRollbackAdvice({ node: subject, kernel: trial.kernel }, cluster.nodes)}` : '';
   // `--now` installs the newest kernel, which the check `failed-kernel` blocks if it is a suspect.
   const accept = listSuspectKernels({
     records: listKernelRecords(cluster),
@@ -108,7 +109,7 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
     headline: `${who} with kernel ${formatShortList(kernels)} until the lead node ${subject} has run it for ${pluralize(config.lead_days, 'day')}`,
     evidence: obstacle ?? describeProgress(subject, trial),
     advice:
-      obstacle === undefined ? '' : `${findReleaseHoldHint(lead) ?? `look into that on ${subject}`}${rollback}; ${skipAdvice}${accept}`,
+      obstacle === undefined ? '' : rich`${findReleaseHoldHint(lead) ?? `look into that on ${subject}`}${rollback}; ${skipAdvice}${accept}`,
   };
   return isExcluded ? [excluded, progress] : progress;
 };

@@ -9,6 +9,7 @@ import { buildClusterPlan } from '../../plan/plan.ts';
 import type { FindingWithoutCheckName, PreflightCheck, PreflightContext } from '../check-context.ts';
 import { checkFailedKernels } from './failed-kernels.ts';
 import { getPurpose } from '../../../../model/run/run-spec.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 
 export const checkWatchedNodes: PreflightCheck = (context) => {
   const { cluster, config, scope } = context;
@@ -35,7 +36,7 @@ export const checkWatchedNodes: PreflightCheck = (context) => {
           formatSuspectPackages(record),
           ...(isWorse ? describeArrivals(node, scope.only ?? [], context) : []),
         ].join('; '),
-        advice: `find out whether the kernel is the cause; ${formatKernelRollbackAdvice(record, cluster.nodes)}`,
+        advice: rich`find out whether the kernel is the cause; ${formatKernelRollbackAdvice(record, cluster.nodes)}`,
       },
     ];
   });

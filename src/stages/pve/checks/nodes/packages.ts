@@ -21,6 +21,7 @@ import type { RejectionList } from '../../../../model/packages/rejection.ts';
 import { damagedRejectionsAdvice } from '../../../../model/packages/rejection-text.ts';
 import { isLeftOutByApproval } from '../../../../model/packages/approved-versions.ts';
 import { listRemovalsWithoutSuccessor } from '../../../../model/packages/library-renames.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const checkPendingPackages: PreflightCheck = ({ cluster, hosts, scope, config }) =>
   cluster.rejections?.known === false
@@ -63,8 +64,7 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): PreflightCheckFi
     subject: 'cluster',
     headline: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
     evidence: texts.slice(0, 5).join('; '),
-    advice:
-      'run apt-get update on all nodes and compare their repositories: either they differ, or new packages were published while the nodes were being checked',
+    advice: rich`run ${cmd`apt-get update`} on all nodes and compare their repositories: either they differ, or new packages were published while the nodes were being checked`,
     key: {
       kind: 'package-versions',
       names: mismatched.flatMap(([name, byVersion]) =>
@@ -90,14 +90,14 @@ function checkRemovals({ node, facts }: ReachableNode, set: PackageSet, allowed:
       subject: node,
       headline: `apt on ${node} would remove packages that the node needs`,
       evidence: `it would remove ${formatList(forbidden)}`,
-      advice: `on ${node}: apt-get -s dist-upgrade; compare its repositories with the other nodes and look for held or third-party packages`,
+      advice: rich`on ${node}: ${cmd`apt-get -s dist-upgrade`}; compare its repositories with the other nodes and look for held or third-party packages`,
     }),
     ...reportIfAny(surprising, {
       severity: 'blocker',
       subject: node,
       headline: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} not listed in allow_removals`,
       evidence: formatList(surprising),
-      advice: `to see why, run on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
+      advice: rich`to see why, run on ${node}: ${cmd`apt-get -s dist-upgrade`}; add packages that may be removed to allow_removals`,
     }),
     ...reportIfAny(expected, {
       severity: 'info',
@@ -123,7 +123,7 @@ function checkDowngrades(node: string, set: PackageSet): readonly FindingWithout
       subject: node,
       headline: `apt on ${node} would downgrade ${pluralize(older.length, 'package')}`,
       evidence: older.map(({ name, from, to }) => `${name} ${from ?? ''} to ${to}`).join('; '),
-      advice: `on ${node}: apt-cache policy ${older[0]?.name ?? ''}; remove that pin from /etc/apt/preferences.d, or hold the package`,
+      advice: rich`on ${node}: ${cmd`apt-cache policy ${older[0]?.name ?? ''}`}; remove that pin from /etc/apt/preferences.d, or hold the package`,
     },
   );
 }
@@ -136,13 +136,13 @@ function checkReleaseUpgrades({ node, facts }: ReachableNode, set: PackageSet): 
     product === 'Ceph'
       ? `upgrade the cluster manually first, in this order: ${cephReleaseUpgradeSteps}`
       : isGuided
-        ? `upgrade the cluster first, with the commands from: ${releaseCheckCommand}`
+        ? rich`upgrade the cluster first, with the commands from: ${releaseCheckCommand}`
         : 'upgrade the cluster manually first';
   return findReleaseUpgrades({ changes: [...changes, ...withheld] }).map(({ product, name, from, to }) => ({
     severity: 'blocker',
     subject: node,
     headline: `apt on ${node} would upgrade to another release of ${product}`,
     evidence: `${name} ${from} to ${to}`,
-    advice: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or ${getAdvice(product)}`,
+    advice: rich`proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or ${getAdvice(product)}`,
   }));
 }

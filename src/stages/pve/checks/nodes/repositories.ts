@@ -11,6 +11,7 @@ import {
 } from '../check-context.ts';
 import { isNodeExcluded } from '../../../../config/node-settings.ts';
 import { isOfficial, isProxmoxVeRepository, isThirdPartyRepository } from '../../../../model/packages/repository-origin.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
 /** These suite names switch to the next Debian release when it is published. The Release file gives their current codename. */
@@ -65,7 +66,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
     subject: node,
     headline: `${node} would get packages from another Debian release`,
     evidence: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
-    advice: `change these entries under /etc/apt on ${node} to ${nodeRelease}; ${nodeRelease === oldRelease.codename ? `to upgrade to the next release instead: ${releaseCheckCommand}` : 'proxroll does not do release upgrades'}`,
+    advice: rich`change these entries under /etc/apt on ${node} to ${nodeRelease}; ${nodeRelease === oldRelease.codename ? rich`to upgrade to the next release instead: ${releaseCheckCommand}` : 'proxroll does not do release upgrades'}`,
   };
 }
 

@@ -3,6 +3,7 @@ import { lrmUnit } from '../../../../model/cluster/ha-lrm.ts';
 import { isLrmBlocked } from '../../../../model/run/temporary-change.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { buildReadFailureFinding, type PreflightCheck, type PreflightCheckFindings } from '../check-context.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** A node cannot be a cluster member without these services. */
 const clusterServices = ['pve-cluster', 'corosync'];
@@ -36,7 +37,7 @@ export const checkEssentialNodeServices: PreflightCheck = ({ hosts, cluster, sco
         subject: node,
         headline,
         evidence: `it is ${state}`,
-        advice: `on ${node}: systemctl status ${name}`,
+        advice: rich`on ${node}: ${cmd`systemctl status ${name}`}`,
       };
     });
   });

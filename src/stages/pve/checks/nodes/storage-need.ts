@@ -6,6 +6,7 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import type { PreflightContext } from '../check-context.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, type RichText } from '../../../../model/text/rich-text.ts';
 
 /**
  * - `in-use`: a running guest on the node may have a volume on it. Stopping a guest that cannot write to its disk loses data.
@@ -28,7 +29,7 @@ export function assessStorageNeed({ node, storage }: StorageFacts, { cluster, sc
  *
  * @returns `undefined` if a guest on this node, even a stopped one, uses the storage.
  */
-export function formatStorageRemovalCommand({ node, storage }: StorageFacts, { cluster }: PreflightContext): string | undefined {
+export function formatStorageRemovalCommand({ node, storage }: StorageFacts, { cluster }: PreflightContext): RichText | undefined {
   const users = valueOrDefault(cluster.guests, []).filter((guest) => mayUseStorage(storage, guest));
   // An offline node reports no storage, whether it has it or not.
   const isOffline = (name: string) => !cluster.nodes.some((other) => other.name === name && other.online);
@@ -36,7 +37,7 @@ export function formatStorageRemovalCommand({ node, storage }: StorageFacts, { c
     .filter((row) => row.storage === storage && (row.available || isOffline(row.node) || users.some((guest) => guest.node === row.node)))
     .map((row) => row.node);
   if (kept.includes(node)) return undefined;
-  return `pvesm set ${posixQuote(storage)} ${kept.length === 0 ? '--disable 1' : `--nodes ${posixQuote(kept.join(','))}`}`;
+  return cmd`pvesm set ${posixQuote(storage)} ${kept.length === 0 ? '--disable 1' : `--nodes ${posixQuote(kept.join(','))}`}`;
 }
 
 function mayHaveVolumeOn(storage: string, { config }: GuestFacts): boolean {

@@ -2,6 +2,7 @@
 import { guestToMachineIdentity, listStoragesProvidedByMachine } from '../../../../gates/disruption/dependencies.ts';
 import { listServersOfStorage, type ClusterState, type StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getGuestCliTool, type GuestKind } from '../../../../model/guests/guest.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 interface GuestStatus {
   readonly kind: GuestKind;
@@ -11,7 +12,7 @@ interface GuestStatus {
 }
 
 export interface StorageOutage {
-  readonly advice: string;
+  readonly advice: RichText;
   /** The stopped guests that serve the storage or route to it. A router that was down before this process began is not recognised. */
   readonly stoppedProviders: readonly GuestStatus[];
 }
@@ -30,9 +31,9 @@ export function explainStorageOutage(
   );
   const starts = stoppedProviders.map(
     (guest) =>
-      `storage ${storage} needs ${formatGuestTitle(guest)}, which is stopped: run ${getGuestCliTool(guest.kind)} start ${guest.vmid} on ${guest.node}`,
+      rich`storage ${storage} needs ${formatGuestTitle(guest)}, which is stopped: run ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`} on ${guest.node}`,
   );
-  if (starts.length > 0) return { advice: starts.join('; '), stoppedProviders };
+  if (starts.length > 0) return { advice: joinText(starts, '; '), stoppedProviders };
   const server = listServersOfStorage(storage, cluster).join(', ');
   if (server === '' || own.length < 2) return undefined;
   return {

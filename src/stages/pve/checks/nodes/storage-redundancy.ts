@@ -13,6 +13,7 @@ import {
   type RedundantVolume,
 } from '../../../../model/storage/storage-redundancy.ts';
 import { buildReadFailureFinding, type FindingWithoutCheckName, type PreflightCheck } from '../check-context.ts';
+import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** Reports redundancy problems in DRBD, multipath and GlusterFS. A problem blocks the run only if the node will be drained or rebooted. */
 export const checkStorageRedundancy: PreflightCheck = ({ hosts, predictDrainScope }) =>
@@ -62,7 +63,7 @@ function describeRisk(
         severity: 'blocker',
         ...evidence,
         headline: `${title} on ${node} is still syncing`,
-        advice: `wait for the sync to finish; on ${node}: ${redundancyStatusCommands[system]}`,
+        advice: rich`wait for the sync to finish; on ${node}: ${redundancyStatusCommands[system]}`,
         passes: true,
       };
     case 'degraded':
@@ -70,7 +71,7 @@ function describeRisk(
         severity: 'warning',
         ...evidence,
         headline: `${title} on ${node} is degraded`,
-        advice: `on ${node}: ${redundancyStatusCommands[system]}`,
+        advice: rich`on ${node}: ${redundancyStatusCommands[system]}`,
       };
     case 'not-redundant':
       return {
@@ -84,6 +85,6 @@ function describeRisk(
   }
 }
 
-function formatRepairAdvice(node: string, system: RedundancySystem): string {
-  return `on ${node}, run ${redundancyStatusCommands[system]} and fix what it reports; to accept the risk instead, add ${system} to unchecked_storage`;
+function formatRepairAdvice(node: string, system: RedundancySystem): RichText {
+  return rich`on ${node}, run ${redundancyStatusCommands[system]} and fix what it reports; to accept the risk instead, add ${system} to unchecked_storage`;
 }

@@ -12,6 +12,7 @@ import { explainStorageOutage } from './storage-outage.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { describeZfsPoolProblem, lacksOnlyRedundancy, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /**
  * Reports every storage that is enabled on a node but unavailable there. That blocks the run only if a guest needs the storage. A storage
@@ -38,7 +39,7 @@ export const checkStorages: PreflightCheck = (context) => {
       const isHarmless = need === 'none' && !isUnreported;
       const isBlocking = !isHarmless && storesGuestDisks(row) && !isServerStopped && checkedNodes.some((node) => node.name === row.node);
       const repair = isUnreported
-        ? `pvestatd reports the status of storages, but is not running; on ${row.node}: systemctl start pvestatd`
+        ? rich`pvestatd reports the status of storages, but is not running; on ${row.node}: ${cmd`systemctl start pvestatd`}`
         : (explainStorageOutage(row.storage, rows, stoppedGuests, cluster)?.advice ??
           formatNodeAdvice(row, isHarmless ? formatStorageRemovalCommand(row, context) : undefined));
       return {
@@ -52,9 +53,9 @@ export const checkStorages: PreflightCheck = (context) => {
     });
 };
 
-function formatNodeAdvice({ node, storage }: StorageFacts, removalCommand: string | undefined): string {
-  const repair = `on ${node}: pvesm status --storage ${posixQuote(storage)}; make the storage available again`;
-  return removalCommand === undefined ? repair : `${repair}; or, if ${node} is not meant to have it: ${removalCommand}`;
+function formatNodeAdvice({ node, storage }: StorageFacts, removalCommand: RichText | undefined): RichText {
+  const repair = rich`on ${node}: ${cmd`pvesm status --storage ${posixQuote(storage)}`}; make the storage available again`;
+  return removalCommand === undefined ? repair : rich`${repair}; or, if ${node} is not meant to have it: ${removalCommand}`;
 }
 
 function storesGuestDisks(row: StorageFacts): boolean {
@@ -80,7 +81,7 @@ export const checkZfs: PreflightCheck = ({ hosts, predictDrainScope }) =>
         .trim()
         .replace(/\s+/g, (whitespace) => (whitespace.includes('\n') ? ' / ' : whitespace))
         .slice(0, 300),
-      advice: `on ${node}: run zpool status -v and follow the advice in its output`,
+      advice: rich`on ${node}: run ${cmd`zpool status -v`} and follow the advice in its output`,
     };
   });
 
@@ -110,7 +111,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence,
-        advice: `wait for the resilver to finish; on ${node}: zpool status ${posixQuote(name)}`,
+        advice: rich`wait for the resilver to finish; on ${node}: ${cmd`zpool status ${posixQuote(name)}`}`,
         passes: true,
       };
     case 'sick':
@@ -119,7 +120,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence: [evidence, status].filter((part) => part !== '').join('; '),
-        advice: `on ${node}: zpool status -v ${posixQuote(name)}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, set nodes.${node}.patch: false`,
+        advice: rich`on ${node}: ${cmd`zpool status -v ${posixQuote(name)}`}; ${advice.replace(/\.$/, '')}; to patch the other nodes meanwhile, set nodes.${node}.patch: false`,
       };
     default:
       return condition satisfies never;
@@ -132,7 +133,9 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
  * The usual fix is to export and import the pool, but a root pool cannot be exported. Rebuilding the initramfs makes the next boot import
  * the pool with the node's current hostid.
  */
-function getPoolAdvice({ status, action }: ZfsPoolFacts): string {
+function getPoolAdvice({ status, action }: ZfsPoolFacts): RichText {
   const hasHostidMismatch = /^Mismatch between pool hostid and system hostid/.test(status);
-  return hasHostidMismatch ? `${action} For the root pool: zgenhostid -f "$(hostid)", update-initramfs -u -k all, and a reboot` : action;
+  return hasHostidMismatch
+    ? rich`${action} For the root pool: ${cmd`zgenhostid -f "$(hostid)"`}, ${cmd`update-initramfs -u -k all`}, and a reboot`
+    : action;
 }

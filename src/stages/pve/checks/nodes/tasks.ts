@@ -12,6 +12,7 @@ import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { BackupServerTask } from '../../../../model/cluster/task.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
 import { moveScheduleAdvice } from '../../../../model/guests/backup-job.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** The Proxmox VE task types for VM and container migrations. A task names only its source node, so any other node may be the target. */
 export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
@@ -90,7 +91,7 @@ export const checkBackupServer: PreflightCheck = (context) =>
         evidence: [...seen.slice(0, 3), ...more].join('; '),
         advice:
           severity === 'blocker'
-            ? `wait until the backup server is idle; to see its tasks, run on ${on}: proxmox-backup-manager task list`
+            ? rich`wait until the backup server is idle; to see its tasks, run on ${on}: ${cmd`proxmox-backup-manager task list`}`
             : `no action needed; ${node} will not be drained or rebooted`,
         ...(severity === 'blocker' ? { passes: true } : {}),
       };

@@ -12,6 +12,7 @@ import {
 import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../../model/cluster/cluster-state.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export function listHaServices({ ha }: Pick<ClusterState, 'ha'>): readonly HaServiceFacts[] {
   return ha.known && ha.value.kind === 'used' ? ha.value.services : [];
@@ -22,7 +23,7 @@ export interface UnsettledHaState {
   /** The data that `evidence` describes. A change means that the HA manager is making progress. */
   readonly progress: readonly unknown[];
   /** What the administrator should do if waiting does not help. */
-  readonly advice: string;
+  readonly advice: RichText;
   /** True if the HA manager has given up, so that waiting will not help. */
   readonly isPermanent: boolean;
   /** The number of services that have not settled. The HA manager is making progress as long as this number falls. */
@@ -57,7 +58,7 @@ export function findUnsettledHaState(node: string, cluster: ClusterState): Unset
   return findFailedHaServices(cluster) ?? findMovingServices(ha, node) ?? findStoppedHaGuests(ha, cluster);
 }
 
-const checkStatusAdvice = 'check the output of ha-manager status, then: proxroll resume';
+const checkStatusAdvice = rich`check the output of ${cmd`ha-manager status`}, then: ${cmd`proxroll resume`}`;
 
 /** Lists the HA services that have entered the `error` state during this run. */
 export function listNewHaErrors(cluster: ClusterState): readonly HaServiceFacts[] {
@@ -70,13 +71,14 @@ export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | 
   const services = listNewHaErrors(cluster);
   if (services.length === 0) return undefined;
   const resets = services.map(
-    ({ sid }) => `ha-manager set ${posixQuote(sid)} --state disabled, and ha-manager set ${posixQuote(sid)} --state started`,
+    ({ sid }) =>
+      rich`${cmd`ha-manager set ${posixQuote(sid)} --state disabled`}, and ${cmd`ha-manager set ${posixQuote(sid)} --state started`}`,
   );
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     evidence: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
     progress: services.map(({ sid }) => sid),
-    advice: `${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${resets.join('; ')}; then: proxroll resume`,
+    advice: rich`${unlock ?? 'find the cause in the Proxmox VE task log, then: '}${joinText(resets, '; ')}; then: ${cmd`proxroll resume`}`,
     isPermanent: true,
     services: services.length,
   };
@@ -128,7 +130,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
   return {
     evidence: `HA guests not running yet: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
     progress: stopped.map((guest) => [guest.vmid, guest.node, guest.lock]),
-    advice: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
+    advice: unlock === undefined ? checkStatusAdvice : rich`${unlock}${cmd`proxroll resume`}`,
     isPermanent: false,
     services: stopped.length,
   };
@@ -157,10 +159,10 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
 }
 
 /** Returns instructions for unlocking the locked guests in the list, or `undefined` if none is locked. */
-function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
-  const commands = guests.flatMap((guest) => (guest.lock === undefined ? [] : [`on ${guest.node}: ${formatUnlockCommand(guest)}`]));
+function suggestUnlock(guests: readonly GuestFacts[]): RichText | undefined {
+  const commands = guests.flatMap((guest) => (guest.lock === undefined ? [] : [rich`on ${guest.node}: ${formatUnlockCommand(guest)}`]));
   if (commands.length === 0) return undefined;
-  return `make sure that no task is using the locked ${commands.length === 1 ? 'guest' : 'guests'}, then ${commands.join('; ')}; then: `;
+  return rich`make sure that no task is using the locked ${commands.length === 1 ? 'guest' : 'guests'}, then ${joinText(commands, '; ')}; then: `;
 }
 
 function formatLock({ lock }: GuestFacts): string {

@@ -23,6 +23,7 @@ import {
   type Situation,
 } from '../situation.ts';
 import { isAtOrAfter } from '../../../../model/time/age.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** A replication or configuration change that keeps a guest busy usually finishes within this time. */
 const busyRetryDelayMs = 60_000;
@@ -93,7 +94,7 @@ function decideAfterFailedStart(
   return reportLostGuest(situation, vmid, {
     headline,
     evidence: describeFailedStart(vmid, from, why, situation),
-    advice: `${remedy}; then: proxroll resume`,
+    advice: rich`${remedy}; then: ${cmd`proxroll resume`}`,
     remedy,
     ...(isTargetSuspect ? { failedGuests: [vmid], failedOn: from } : {}),
   });
@@ -158,7 +159,8 @@ function findFailedStartOnTarget(guest: GuestFacts, situation: Situation): Pause
   return new PauseError('drain.refused', {
     headline: `${formatGuestTitle(guest)} failed to start on ${target}, so it was moved back to ${guest.node} and is running there again`,
     evidence: `${target}: ${failure?.why ?? 'see the task log on that node'}`,
-    advice: (retry) => `fix the cause, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
+    advice: (retry) =>
+      rich`fix the cause, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 
@@ -191,15 +193,15 @@ function createRefusal(move: GuestMove, failures: readonly FailedAttempt[], situ
       ...reasons.map((reason) => (isShutdown ? reason : `to ${listTargets(reason)}: ${reason}`)),
       ...(move.mayStop === true ? ['it may still shut down'] : []),
     ].join('; '),
-    advice: (retry) => `${advice}; then: ${retry}`,
+    advice: (retry) => rich`${advice}; then: ${retry}`,
     remedy: advice,
   });
 }
 
 /** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
-function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, { run }: Situation): string {
+function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, { run }: Situation): RichText {
   // A run of the timer has usually ended by the time that someone reads this.
   const outlook = run.trigger === 'timer' ? '' : ' (the run starts it again later)';
-  const forceStop = `force it off with "${getGuestCliTool(kind)} stop ${vmid}" on ${from}${outlook}`;
-  return findGuestChange(run, vmid)?.kind === 'ha-stopped' ? forceStop : `shut ${title} down from inside the guest, or ${forceStop}`;
+  const forceStop = rich`force it off with "${cmd`${getGuestCliTool(kind)} stop ${vmid}`}" on ${from}${outlook}`;
+  return findGuestChange(run, vmid)?.kind === 'ha-stopped' ? forceStop : rich`shut ${title} down from inside the guest, or ${forceStop}`;
 }

@@ -39,6 +39,7 @@ import {
   listPendingMovesToFreeCapacity,
 } from '../reserved-capacity.ts';
 import { getAttempts, isBlockedFor, isUnlockedAndDue, type Situation } from '../situation.ts';
+import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** How long a guest waits when no node can take it. The cause is often temporary, such as stale metrics or a booting node. */
 const noTargetTimeoutMs = 60_000;
@@ -75,7 +76,7 @@ function createBlockedPause(guest: GuestFacts): PauseError {
   return new PauseError('drain.refused', {
     headline: `${title} prevents ${guest.node} from being drained`,
     evidence: 'the policy for this guest is set to "block"',
-    advice: (retry) => `migrate ${title} manually or change its policy, then: ${retry}`,
+    advice: (retry) => rich`migrate ${title} manually or change its policy, then: ${retry}`,
   });
 }
 
@@ -134,11 +135,11 @@ function suggestRoomOrVersions(guest: GuestFacts, cluster: ClusterState): string
   return areTooOld ? `give another node the same pve-manager and QEMU as ${guest.node}` : 'free up capacity on another node';
 }
 
-function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], remedy: string): PauseError {
+function createNoTargetPause(guest: GuestFacts, refusals: readonly string[], remedy: RichText): PauseError {
   return new PauseError('drain.no-target', {
     headline: `cannot move ${formatGuestTitle(guest)} off ${guest.node}: no other node can take it`,
     evidence: refusals.join('; '),
-    advice: (retry) => `${remedy}, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
+    advice: (retry) => rich`${remedy}, or allow proxroll to shut the guest down (guests.policy.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 

@@ -4,11 +4,12 @@ import type { DrainStep } from '../../../../model/plan/step.ts';
 import { listGuestsBlockingDrain } from './evacuation-status.ts';
 import { describeFailedHaMove, formatFailedMoveAdvice, listFailedTasks } from '../ha-failures.ts';
 import { findRunningTask, type Situation } from '../situation.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export interface DrainObstacle {
   /** What the list of the remaining guests does not show. */
   readonly evidence?: string;
-  readonly advice: string;
+  readonly advice: RichText;
 }
 
 export function formatManualDrainAdvice(node: string): string {
@@ -27,7 +28,7 @@ function findObstacle(guest: GuestFacts, step: DrainStep, situation: Situation):
   const title = formatGuestTitle(guest);
   if (lock !== undefined)
     return findRunningTask(situation, vmid) === undefined
-      ? { advice: `make sure that no task is using ${title}, then on ${node}: ${formatUnlockCommand(guest)}` }
+      ? { advice: rich`make sure that no task is using ${title}, then on ${node}: ${formatUnlockCommand(guest)}` }
       : { advice: `wait for the task that has locked ${title}` };
   const failedMove = describeFailedHaMove(guest, step, situation);
   if (failedMove !== undefined) return { evidence: failedMove, advice: formatFailedMoveAdvice(vmid) };
@@ -35,6 +36,6 @@ function findObstacle(guest: GuestFacts, step: DrainStep, situation: Situation):
   // The pause ends the HA maintenance, so the HA manager would restart a container that was only killed on the same node.
   return {
     evidence: `${title} failed to shut down for its move`,
-    advice: `fix the cause inside ${title}, or force it off with "pct stop ${vmid}" on ${node} (it stays stopped until you start it)`,
+    advice: rich`fix the cause inside ${title}, or force it off with "${cmd`pct stop ${vmid}`}" on ${node} (it stays stopped until you start it)`,
   };
 }

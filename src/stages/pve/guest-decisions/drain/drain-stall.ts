@@ -5,6 +5,7 @@ import { once, requestPause, warn, type GuestAction, type GuestDecision } from '
 import { hasExtraTime } from './after-drain-operation.ts';
 import { findHaGuestStuckOnLock, findHaMoveThatKeepsFailing } from '../ha-failures.ts';
 import { listAwaitedOperations, type Situation } from '../situation.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 const stallTimeoutMs = 5 * 60_000;
 
@@ -38,14 +39,14 @@ export function watchForStall(
   const outlook = isDraining
     ? `the drain times out after ${config.deadlines.drain} min in total`
     : 'the run waits for that before it pauses';
-  const advice = `${formatStallAdvice(remaining)}; ${outlook}`;
+  const advice = rich`${formatStallAdvice(remaining)}; ${outlook}`;
   return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.node, text, advice)])] };
 }
 
-function formatStallAdvice(remaining: readonly GuestFacts[]): string {
+function formatStallAdvice(remaining: readonly GuestFacts[]): RichText {
   const locked = remaining.find((guest) => guest.lock !== undefined);
   if (locked !== undefined)
-    return `check whether a task is using ${formatGuestTitle(locked)}; if not, unlock it on ${locked.node}: ${formatUnlockCommand(locked)}`;
+    return rich`check whether a task is using ${formatGuestTitle(locked)}; if not, unlock it on ${locked.node}: ${formatUnlockCommand(locked)}`;
   const haGuests = remaining.filter((guest) => guest.ha !== undefined);
   if (remaining.length > 0 && haGuests.length === 0) return 'check the status and task logs of these guests in Proxmox VE';
   const container = haGuests.find(({ kind }) => kind === 'lxc');
@@ -54,6 +55,6 @@ function formatStallAdvice(remaining: readonly GuestFacts[]): string {
   const killAdvice =
     container === undefined
       ? ''
-      : `; if ${formatGuestTitle(container)} does not shut down, force it off on ${container.node}: lxc-stop --kill --name ${container.vmid}`;
-  return `check ha-manager status and the pve-ha-crm log on the HA master${killAdvice}`;
+      : rich`; if ${formatGuestTitle(container)} does not shut down, force it off on ${container.node}: ${cmd`lxc-stop --kill --name ${container.vmid}`}`;
+  return rich`check ${cmd`ha-manager status`} and the pve-ha-crm log on the HA master${killAdvice}`;
 }

@@ -12,6 +12,7 @@ import type { ClusterWithGuests } from '../../discovery/refresh.ts';
 import { once, requestPause, warn, type GuestAction, type GuestDecision } from '../actions.ts';
 import type { DrainInterruption, Situation } from '../situation.ts';
 import { areHaServicesRecorded, getHaServicesBeforeMaintenance } from '../../discovery/guests/ha-moves.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** Builds the result of a drain or return, which journals where each HA guest of the node is now. */
 export function buildStepResult(node: string, { run, observed }: Situation): Extract<StepProbeResult, { yes: true }> {
@@ -99,11 +100,11 @@ export function watchHaMaintenance({ node }: DrainStep, situation: Situation): G
     state === 'unknown' || state === 'fence'
       ? {
           headline: `${node} went offline while its guests were being moved`,
-          advice: 'find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume',
+          advice: rich`find the cause and bring the node back online (HA restarts its guests on other nodes); then: ${cmd`proxroll resume`}`,
         }
       : {
           headline: `the HA manager has not put ${node} into maintenance`,
-          advice: 'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
+          advice: rich`check ${cmd`ha-manager status`}, and ${cmd`journalctl -u pve-ha-crm`} on the HA master, then: ${cmd`proxroll resume`}`,
         };
   return { actions: [requestPause(situation, new PauseError('maintenance.deadline', { ...reason, evidence }))] };
 }

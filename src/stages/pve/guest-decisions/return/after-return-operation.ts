@@ -6,6 +6,7 @@ import { closeChange, recordChange, rememberGuest, reportLostGuest, skipGuest, t
 import { deriveGuestState, findGuestChange, isShutdownOperation } from '../guest-state.ts';
 import { describeFailedStart, findOnlineFallbackNode } from '../offline-move.ts';
 import { getAttempts, isInherited, type FailedGuestOperation, type GuestOperationResult, type Situation } from '../situation.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** How long to wait before retrying a failed move or start whose cause may be temporary. */
 const retryDelayMs = 60_000;
@@ -65,7 +66,7 @@ function decideAfterFailure(
         ...reportLostGuest(situation, vmid, {
           headline,
           evidence: describeFailedStart(vmid, from, why, situation),
-          advice: `${remedy}, then: proxroll resume`,
+          advice: rich`${remedy}, then: ${cmd`proxroll resume`}`,
           remedy,
           failedGuests: [vmid],
         }),

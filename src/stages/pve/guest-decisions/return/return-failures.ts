@@ -23,6 +23,7 @@ import { listFailedTasks, listGuestsAbandonedByHa } from '../ha-failures.ts';
 import { formatLogHint, getAttempts, type Situation } from '../situation.ts';
 import { listUnavailableSharedStorages } from '../start-order.ts';
 import { getPurpose } from '../../../../model/run/run-spec.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** A guest that is not back on its node, because it failed to start there or to migrate there. */
 export interface ReturnFailure extends GuestIdentity {
@@ -194,7 +195,7 @@ function createPause(node: string, failures: readonly ReturnFailure[], nextNode:
   return new PauseError('return.failed', {
     headline: nextNode === undefined ? problem : `${problem}, and ${nextNode} would get the same packages`,
     evidence: [...causes, ...outage.evidence].join('; '),
-    advice: `${outage.remedy ?? `fix the cause on ${node}`}, then: proxroll resume; or continue although guests fail there: proxroll resume --accept ${id}`,
+    advice: rich`${outage.remedy ?? `fix the cause on ${node}`}, then: ${cmd`proxroll resume`}; or continue although guests fail there: ${cmd`proxroll resume --accept ${id}`}`,
     acceptable: [{ id, subject: node, headline: problem }],
     failedGuests: failures.map(({ vmid }) => vmid),
   });
@@ -252,7 +253,7 @@ export function findStartFailureOnPatchedNode(step: MoveGuestsBackStep, situatio
   return new PauseError('guest.lost', {
     headline: `${formatTitles(failed)} ${does} not start on the patched node ${node}, and ${nextNode} would get the same packages`,
     evidence: [...failed.map(({ title, why }) => `${title}: ${why}`), ...outage.evidence].join('; '),
-    advice: `${outage.remedy ?? 'find the cause'} before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: proxroll resume (you can resume even if ${they} still stopped)`,
+    advice: rich`${outage.remedy ?? 'find the cause'} before ${nextNode} is patched${formatLogHint(situation, first.vmid)}; then: ${cmd`proxroll resume`} (you can resume even if ${they} still stopped)`,
     failedGuests: failed.map(({ vmid }) => vmid),
   });
 }

@@ -12,6 +12,7 @@ import { findReturnFailure } from './return-failures.ts';
 import { listChangesToRevert } from './return-review.ts';
 import { formatLogHint, getAttempts, type Situation } from '../situation.ts';
 import { isAtOrAfter } from '../../../../model/time/age.ts';
+import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /** @param unfinished - What the step was waiting for, if it has timed out. */
 export function reportStrandedGuests(
@@ -46,16 +47,16 @@ function getLastKnownNode(change: TemporaryGuestChange): string {
 }
 
 /** Only the administrator may remove a lock. */
-function formatAdvice(change: TemporaryGuestChange, lock: string | undefined, situation: Situation): string {
+function formatAdvice(change: TemporaryGuestChange, lock: string | undefined, situation: Situation): RichText {
   const { kind, vmid, home } = change;
   const action = kind === 'guest-moved' ? `migrate it to ${home} manually` : `start it on ${home} manually`;
   const remedy = kind === 'ha-moved' || kind === 'ha-stopped' ? formatRevertCommand(change) : action;
   if (lock !== undefined) {
     const node = kind === 'ha-moved' ? 'its node' : getLastKnownNode(change);
-    return `check that no task is using the guest, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid })}; then ${remedy}`;
+    return rich`check that no task is using the guest, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid })}; then ${remedy}`;
   }
   if (isReportedAsStopping(change)) return formatRevertCommand(change);
-  return `${remedy} once the cause is fixed${formatLogHint(situation, vmid, kind === 'ha-moved' ? 'ha' : 'ours')}`;
+  return rich`${remedy} once the cause is fixed${formatLogHint(situation, vmid, kind === 'ha-moved' ? 'ha' : 'ours')}`;
 }
 
 /**

@@ -20,6 +20,7 @@ import { getJob, removeOwnJob } from '../power.ts';
 import { isBeforeRetryOfReturn } from './return-failures.ts';
 import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from '../situation.ts';
 import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../../model/guests/version-obstacles.ts';
+import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export interface AwayGuest {
   readonly guest: GuestFacts;
@@ -186,7 +187,7 @@ function warnOfExpiredShutdown(
 
 /** Only the result of the run's own job shows that a rollback has completed. A missing lock does not, because anybody can remove it. */
 function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, situation: Situation): AwayGuest | readonly GuestAction[] {
-  const giveUp = [giveUpOnRollback(guest, `fix the cause, then ${formatRevertCommand(change)}`)];
+  const giveUp = [giveUpOnRollback(guest, rich`fix the cause, then ${formatRevertCommand(change)}`)];
   if (!getNodeOrThrow(situation.observed.cluster().cluster, guest.node).online) return giveUp;
   const { kind } = getJob(guest, situation);
   if (kind === 'working') return { guest, change, need: 'time-to-stop' };
@@ -205,7 +206,7 @@ function keepStoppedForServerInRollback(
 }
 
 /** Nothing releases the lock of a failed rollback, and the guest must not run on disks from different times. */
-function giveUpOnRollback({ vmid }: GuestFacts, advice: string): GuestAction {
+function giveUpOnRollback({ vmid }: GuestFacts, advice: RichText): GuestAction {
   const why = 'its rollback did not finish, so only some of its disks may have been rolled back';
   return rememberGuest(vmid, { outcome: { kind: 'skipped', why, advice } });
 }

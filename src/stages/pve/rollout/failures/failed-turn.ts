@@ -17,6 +17,7 @@ import { findClusterLimit } from './stop-node-work.ts';
 import { decideFailureResponse, type TurnFailure } from './failure-response.ts';
 import { isHarmless } from '../../../../engine/cancel-and-postpone/postpone-run.ts';
 import { readTurn } from '../../../../engine/turns/turn-state.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Returns if the run can go on. The turn has then ended, or has a stricter limit with which it must be continued.
@@ -62,7 +63,7 @@ export function describeFailure(error: PauseError, node: string, context: RunCon
 async function abandonNode(error: PauseError, node: string, context: RunContext): Promise<void> {
   const { headline, evidence } = error.reason;
   const scope = formatNodeRetryOption(node, context.state().schedule);
-  const { advice } = toPauseReason(error.draft, `proxroll run${scope} (this run continues without it)`);
+  const { advice } = toPauseReason(error.draft, rich`${cmd`proxroll run${scope}`} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, headline: `giving up on ${node} for this run: ${headline} (${evidence})`, advice });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
   await waitForRestartedGuestsOrPause(node, context);

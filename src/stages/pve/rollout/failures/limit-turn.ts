@@ -25,6 +25,7 @@ import { replaceRetryCommand } from '../../../../model/run/retry-advice.ts';
 import { obstaclesOfOneNode } from './failure-response.ts';
 import { hasWave } from '../../../../engine/journal/turn-waves.ts';
 import { readTurn } from '../../../../engine/turns/turn-state.ts';
+import { cmd } from '../../../../model/text/rich-text.ts';
 
 /** Returns the limit with which the turn would avoid the obstacle. `decideFailureResponse` says whether it is safe to go on with it. */
 export function findStricterLimit(error: PauseError, node: string, context: RunContext): NodeLimit | undefined {
@@ -63,7 +64,7 @@ function findLimitForObstacle(error: PauseError, node: string, context: RunConte
     skips: isUpgraded(node, context) || (refused.length > 0 && !isLimited) ? 'reboot' : 'node',
     headline,
     evidence,
-    advice: replaceRetryCommand(advice, `proxroll run${formatNodeRetryOption(node, run.schedule)}`),
+    advice: replaceRetryCommand(advice, cmd`proxroll run${formatNodeRetryOption(node, run.schedule)}`),
     // The next drain begins with a guest that was stuck, and so asks its hook before it restarts any other.
     ...(hasRestartedGuestsInTurn(run) ? (refused.length > 0 ? { stuckGuests: refused } : { isLasting: true }) : {}),
   };
@@ -82,7 +83,7 @@ function findLimitForDrain(error: PauseError, node: string, context: RunContext)
   const run = context.state();
   if (getPauseCodeProperties(error.code).stuck !== true || findNodeLimit(run, node) !== undefined) return undefined;
   if (listMovesRefusedByPatchedNodes(run).some(({ how }) => how === 'start')) return undefined;
-  const { headline, evidence, advice } = toPauseReason(error.draft, `proxroll run${formatNodeRetryOption(node, run.schedule)}`);
+  const { headline, evidence, advice } = toPauseReason(error.draft, cmd`proxroll run${formatNodeRetryOption(node, run.schedule)}`);
   return { nodes: [node], skips: 'reboot', headline, evidence, advice };
 }
 

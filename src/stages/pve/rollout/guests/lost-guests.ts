@@ -10,6 +10,7 @@ import { isTransientError } from '../../../../engine/errors/transient-errors.ts'
 import { formatGuestTitle, getGuestCliTool, getHaServiceId, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { type HealthProblem, toHealthProblem } from '../../../../model/health/health.ts';
 import { refreshClusterState } from '../../discovery/refresh.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export async function listLostGuests(context: RunContext): Promise<readonly HealthProblem[]> {
   const state = context.state();
@@ -29,7 +30,7 @@ export async function listLostGuests(context: RunContext): Promise<readonly Heal
         toHealthProblem(formatGuestTitle(guest), {
           code: 'guest.lost',
           headline: `the HA manager has stopped trying to start it on ${guest.node}`,
-          advice: 'proxroll check',
+          advice: cmd`proxroll check`,
         }),
       ),
       ...(await Promise.all(moving.map((guest) => checkMovedGuest(guest, context)))).flat(),
@@ -42,7 +43,7 @@ export async function listLostGuests(context: RunContext): Promise<readonly Heal
         code: 'guest.lost',
         headline: `the ${what} could not be checked`,
         evidence: error.message,
-        advice: 'proxroll check',
+        advice: cmd`proxroll check`,
       }),
     ];
   }
@@ -61,12 +62,12 @@ async function checkMovedGuest(guest: GuestFacts, context: RunContext): Promise<
       }),
     ];
   if (status.value.status.kind !== 'stopped') return [];
-  const start = `on ${guest.node}: ${getGuestCliTool(guest.kind)} start ${guest.vmid}`;
+  const start = rich`on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`}`;
   return [
     toHealthProblem(subject, {
       code: 'guest.lost',
       headline: 'it is not running, because its move was not completed',
-      advice: `once no task is running for it, ${start}`,
+      advice: rich`once no task is running for it, ${start}`,
     }),
   ];
 }

@@ -26,6 +26,7 @@ import { controlCephUnits } from '../../clients/ceph/units.ts';
 import { findPresentCeph } from '../../discovery/nodes/node-selectors.ts';
 import { assertOsdsSafeToStop } from './ceph-noout.ts';
 import { waitUntil, type PollResult } from '../../../../engine/waiting/wait.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** A takeover usually needs 5 s, but a standby may wait 45 s for clients to reconnect, and may have a long journal to replay. */
 const mdsTakeoverTimeoutMs = 3 * 60_000;
@@ -182,6 +183,6 @@ function buildUnsafeRebootPause({ node, kind }: Step, cause: string, evidence: s
   return new PauseError('reboot.unsafe', {
     headline: kind === 'manual' ? `it is not safe to work on ${node}: ${cause}` : `cannot reboot ${node}: ${cause}`,
     evidence,
-    advice: 'check ceph -s, and wait until Ceph has recovered; then: proxroll resume',
+    advice: rich`check ${cmd`ceph -s`}, and wait until Ceph has recovered; then: ${cmd`proxroll resume`}`,
   });
 }

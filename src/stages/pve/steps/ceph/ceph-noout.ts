@@ -13,6 +13,7 @@ import { waitUntil, type PendingPoll, type PollResult } from '../../../../engine
 import { findUnhealthyNode } from '../wait-for-checks.ts';
 import { getPurpose } from '../../../../model/run/run-spec.ts';
 import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 type NooutChange = Extract<TemporaryChange, { kind: 'noout' }>;
 
@@ -58,7 +59,7 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, BeforeNoout> = {
   onTimeout: createPauseOnTimeoutHandler(
     'protect.failed',
     (node) => `could not set Ceph's noout flag for ${node}`,
-    'check ceph -s, then: proxroll resume',
+    rich`check ${cmd`ceph -s`}, then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -71,13 +72,17 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     const change = findNooutChange(node, context);
     if (change === undefined) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
     if (await confirmNooutUnset(change, context)) return { yes: true };
-    const advice = `ceph osd unset-group noout ${posixQuoteAll(listNooutTargets(change))}`;
+    const advice = cmd`ceph osd unset-group noout ${posixQuoteAll(listNooutTargets(change))}`;
     return { yes: false, evidence: `noout is still set for ${node}`, advice };
   },
   pollMs: 2000,
-  onTimeout: ({ node }, evidence, advice = 'check ceph -s') => ({
+  onTimeout: ({ node }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
     code: 'protect.failed',
-    reason: { headline: `could not remove Ceph's noout flag for ${node}`, evidence, advice: `${advice}, then: proxroll resume` },
+    reason: {
+      headline: `could not remove Ceph's noout flag for ${node}`,
+      evidence,
+      advice: rich`${advice}, then: ${cmd`proxroll resume`}`,
+    },
   }),
 };
 
@@ -162,8 +167,7 @@ function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): Pause
   return new PauseError(code, {
     headline: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
     evidence: why,
-    advice:
-      'wait until ceph -s shows all placement groups as active+clean; if it already does, check with "ceph osd pool ls detail" that every pool\'s size is greater than its min_size; then: proxroll resume',
+    advice: rich`wait until ceph -s shows all placement groups as active+clean; if it already does, check with "${cmd`ceph osd pool ls detail`}" that every pool\'s size is greater than its min_size; then: ${cmd`proxroll resume`}`,
   });
 }
 

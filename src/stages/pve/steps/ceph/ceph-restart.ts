@@ -19,6 +19,7 @@ import { setNooutForRestart, unsetNooutAfterRestart } from './ceph-noout.ts';
 import { buildCephWaitResult, checkCephRecovery } from './ceph-recovery.ts';
 import { waitForHealthyCeph } from '../wait-for-checks.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Ceph must be healthy at two checks that are this far apart. Its report on placement groups lags by up to 7 s (measured), so the first
@@ -91,12 +92,12 @@ export const restartCephHandler: StepHandler<RestartCephStep, { outdated: readon
     };
   },
   pollMs: 2000,
-  onTimeout: ({ node, daemons }, evidence, advice = 'check ceph -s') => ({
+  onTimeout: ({ node, daemons }, evidence, advice = rich`check ${cmd`ceph -s`}`) => ({
     code: 'ceph.restart',
     reason: {
       headline: `the restart of ${formatCephDaemons(daemons)} on ${node} did not complete`,
       evidence,
-      advice: `${advice}, then: proxroll resume`,
+      advice: rich`${advice}, then: ${cmd`proxroll resume`}`,
     },
   }),
 };
@@ -152,7 +153,7 @@ function findPendingUnit(node: string, units: readonly InspectedUnit[]): StepPro
   const unit = units.find(isStopped) ?? units.find(({ state, isOutdated }) => isOutdated || state !== 'active');
   if (unit === undefined) return undefined;
   const name = formatCephDaemon(unit.daemon);
-  const advice = `on ${node}, check: journalctl -u ${posixQuote(getCephUnitName(unit.daemon))}`;
+  const advice = rich`on ${node}, check: ${cmd`journalctl -u ${posixQuote(getCephUnitName(unit.daemon))}`}`;
   if (isStopped(unit)) return { yes: false, evidence: `${name} is not running`, advice, again: true, afterMs: confirmationDelayMs };
   // If the unit is still active with its old process, systemd has not received the restart request.
   if (unit.state === 'active')

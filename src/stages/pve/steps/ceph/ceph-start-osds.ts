@@ -11,6 +11,7 @@ import type { TemporaryChange } from '../../../../model/run/temporary-change.ts'
 import { controlCephUnits } from '../../clients/ceph/units.ts';
 import { buildCephWaitResult, checkCephRecovery } from './ceph-recovery.ts';
 import { isRebootUnderWay } from '../reboot/reboot-request.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 type StoppedOsds = Extract<TemporaryChange, { kind: 'osds-stopped' }>;
 
@@ -44,7 +45,7 @@ export const startOsdsHandler: StepHandler<StartOsdsStep> = {
     reason: {
       headline: `the OSDs of ${node} have not recovered after its reboot was called off`,
       evidence,
-      advice: `check ceph -s, and on ${node}: systemctl status 'ceph-osd@*'; then: proxroll resume`,
+      advice: rich`check ${cmd`ceph -s`}, and on ${node}: ${cmd`systemctl status 'ceph-osd@*'`}; then: ${cmd`proxroll resume`}`,
     },
   }),
 };

@@ -7,6 +7,7 @@ import { formatRevertCommand, type TemporaryChange } from '../../../../model/run
 import type { DisableBalancerStep, EnableBalancerStep } from '../../../../model/plan/step.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import type { StepHandler } from '../../../../engine/context/step-handler.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
@@ -32,12 +33,12 @@ export const suspendLoadBalancerHandler: StepHandler<DisableBalancerStep> = {
         ? {
             headline: "could not turn off the HA manager's automatic rebalancing",
             evidence,
-            advice: 'check that /etc/pve is writable (pvecm status), then: proxroll resume',
+            advice: rich`check that /etc/pve is writable (${cmd`pvecm status`}), then: ${cmd`proxroll resume`}`,
           }
         : {
             headline: `could not stop ProxLB on ${node}`,
             evidence,
-            advice: `on ${node}: systemctl stop proxlb.service, then: proxroll resume`,
+            advice: rich`on ${node}: ${cmd`systemctl stop proxlb.service`}, then: ${cmd`proxroll resume`}`,
           },
   }),
 };
@@ -64,12 +65,12 @@ export const resumeLoadBalancerHandler: StepHandler<EnableBalancerStep> = {
         ? {
             headline: "could not turn the HA manager's automatic rebalancing back on",
             evidence,
-            advice: 'restore the setting with the command that "proxroll changes" shows; then: proxroll resume',
+            advice: rich`restore the setting with the command that "proxroll changes" shows; then: ${cmd`proxroll resume`}`,
           }
         : {
             headline: `could not restart ProxLB on ${node}`,
             evidence,
-            advice: `on ${node}: systemctl start proxlb.service, then: proxroll resume`,
+            advice: rich`on ${node}: ${cmd`systemctl start proxlb.service`}, then: ${cmd`proxroll resume`}`,
           },
   }),
 };
@@ -97,7 +98,7 @@ async function verifyRebalancingRestored(
       type: 'warned',
       subject: 'cluster',
       headline: changed,
-      advice: `to restore the value from before the run: ${formatRevertCommand(change)}`,
+      advice: rich`to restore the value from before the run: ${formatRevertCommand(change)}`,
     });
   await context.record({ type: 'change.reverted', change, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };

@@ -28,6 +28,7 @@ import {
 } from '../ha/ha-maintenance.ts';
 import { freshClusterStateMaxAgeMs, mayBeMissingQuorumVotes, repeatNodeChecks, waitForNodeChecksToPass } from '../wait-for-checks.ts';
 import { readFirstGuests } from './first-guests.ts';
+import { joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 const maxStateAgeMs = 60_000;
 
@@ -50,8 +51,11 @@ export const drainHandler: StepHandler<DrainStep> = {
     if (result.kind === 'reached') return;
     const obstacles = (await evaluateIfReadable((situation) => listDrainObstacles(step, situation), session)) ?? [];
     const { reason } = drainHandler.onTimeout(step, [result.waitingFor, ...obstacles.flatMap(({ evidence }) => evidence ?? [])].join('; '));
-    const remedies = obstacles.map(({ advice }) => advice).join('; ');
-    const advice = obstacles.length === 0 ? reason.advice : (retry: string) => `${remedies}; then: ${retry}`;
+    const remedies = joinText(
+      obstacles.map(({ advice }) => advice),
+      '; ',
+    );
+    const advice = obstacles.length === 0 ? reason.advice : (retry: RichText) => rich`${remedies}; then: ${retry}`;
     session.memory = { pause: new PauseError('drain.deadline', { ...reason, advice }), ...session.memory };
     // The migrations and shutdowns in progress are still followed to their end. Each of them has its own timeout.
     await moveGuests(goal, session, Number.POSITIVE_INFINITY);
@@ -66,7 +70,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'drain.deadline',
     (node) => `timed out while moving guests off ${node}`,
-    (node, retry) => `${formatManualDrainAdvice(node)}; then: ${retry}`,
+    (node, retry) => rich`${formatManualDrainAdvice(node)}; then: ${retry}`,
   ),
 };
 

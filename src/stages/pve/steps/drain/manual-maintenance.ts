@@ -8,6 +8,7 @@ import { describeDrainedNode } from '../../plan/drained-node-summary.ts';
 import { assertCephCanSpareNode } from '../ceph/ceph-handover.ts';
 import { assertNodeMayGoDown, readNodeDependencies } from '../reboot/reboot.ts';
 import { confirmStepAllowed } from '../../../../engine/disruptions/step-permission.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   dependencies: ({ node }, _remembered, context) => readNodeDependencies(node, context),
@@ -22,7 +23,7 @@ export const manualMaintenanceHandler: StepHandler<ManualMaintenanceStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'reboot.unsafe',
     (node) => `cannot confirm that it is safe to work on ${node}`,
-    'check the cluster with proxroll check, then: proxroll resume',
+    rich`check the cluster with ${cmd`proxroll check`}, then: ${cmd`proxroll resume`}`,
   ),
 };
 

@@ -43,6 +43,7 @@ import { findGuestChange } from '../../guest-decisions/guest-state.ts';
 import { hasOwnHaMaintenance, isWithdrawalInTime } from '../../guest-decisions/drain/ha-evacuation.ts';
 import type { DrainInterruption } from '../../guest-decisions/situation.ts';
 import { assertGuestsHaveReachedReplicas, assertNoHaGuestIsSyncing, waitForReplicatedHaGuests } from '../../migration/ha-replicas.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Guests may stop or start while the step waits for its node, and HA maintenance moves all of them at once. So the cluster state is read
@@ -111,7 +112,7 @@ export const haMaintenanceOnHandler: StepHandler<EnableHaMaintenanceStep, Before
   onTimeout: createPauseOnTimeoutHandler(
     'maintenance.deadline',
     (node) => `the HA manager has not put ${node} into maintenance`,
-    'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
+    rich`check ${cmd`ha-manager status`}, and ${cmd`journalctl -u pve-ha-crm`} on the HA master, then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -145,7 +146,7 @@ export const haMaintenanceOffHandler: StepHandler<DisableHaMaintenanceStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'maintenance.deadline',
     (node) => `the HA manager has not taken ${node} out of maintenance`,
-    'check the output of ha-manager status, then: proxroll resume',
+    rich`check the output of ${cmd`ha-manager status`}, then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -224,7 +225,7 @@ export async function callOffHaMaintenance(node: string, interruption: DrainInte
   const failure = {
     subject: node,
     headline: `cannot withdraw the request for HA maintenance, so the HA manager may still move guests off ${node}`,
-    advice: `to withdraw it yourself: ha-manager crm-command node-maintenance disable ${node}`,
+    advice: rich`to withdraw it yourself: ${cmd`ha-manager crm-command node-maintenance disable ${node}`}`,
   };
   await retryWithdrawal(withdraw, failure, context);
 }

@@ -14,6 +14,7 @@ import { buildNodeStepId, type MakeKernelDefaultStep, type BootKernelOnceStep } 
 import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../../engine/context/step-handler.ts';
 import { UnreadableStateError } from '../../../../engine/errors/transient-errors.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;
 
@@ -35,7 +36,7 @@ export const armKernelTrialBootHandler: StepHandler<BootKernelOnceStep, { bootId
     reason: {
       headline: `could not set up a one-time boot of kernel ${trial.kernel} on ${node}`,
       evidence,
-      advice: 'set "new_kernel: boot" to boot the new kernel without a trial, then: proxroll resume',
+      advice: rich`set "new_kernel: boot" to boot the new kernel without a trial, then: ${cmd`proxroll resume`}`,
     },
   }),
 };
@@ -62,7 +63,7 @@ export const makeNewKernelDefaultHandler: StepHandler<MakeKernelDefaultStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'trial.failed',
     (node) => `could not make the new kernel the default on ${node}`,
-    (node) => `on ${node}: proxmox-boot-tool kernel unpin; proxmox-boot-tool refresh; then: proxroll resume`,
+    (node) => rich`on ${node}: ${cmd`proxmox-boot-tool kernel unpin`}; ${cmd`proxmox-boot-tool refresh`}; then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -106,7 +107,7 @@ async function beginTrial(node: string, trial: KernelTrialBoot, bootId: string, 
     throw new PauseError('trial.failed', {
       headline: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
       evidence: `${pin.kernel} is pinned`,
-      advice: `on ${node}: proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh, or set "new_kernel: boot" in the configuration; then: proxroll resume`,
+      advice: rich`on ${node}: ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}, or set "new_kernel: boot" in the configuration; then: ${cmd`proxroll resume`}`,
     });
   }
   if (pin.owner === 'nobody' || active?.pinnedAtMs === undefined) {
@@ -152,6 +153,6 @@ function buildUnverifiedKernelPause(change: KernelTrialChange, running: string):
   return new PauseError('reboot.old-kernel', { headline: `${before} remains the default kernel on ${node}`, evidence, advice });
 }
 
-function formatFailedBootAdvice(node: string, kernel: string, running: string): string {
-  return `check the console and journalctl -b -1 on ${node}; either keep ${running} as the default with proxroll cancel, or select ${kernel} in the boot menu, then: proxroll resume`;
+function formatFailedBootAdvice(node: string, kernel: string, running: string): RichText {
+  return rich`check the console and ${cmd`journalctl -b -1`} on ${node}; either keep ${running} as the default with ${cmd`proxroll cancel`}, or select ${kernel} in the boot menu, then: ${cmd`proxroll resume`}`;
 }

@@ -22,6 +22,7 @@ import {
   wasBootedByKexecQuery,
 } from '../../clients/boot/kexec.ts';
 import { getNodeSettings } from '../../../../config/node-settings.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 /**
  * Loads the next kernel for a quick boot, and warns if kexec rejects it.
@@ -93,13 +94,13 @@ export async function updateKexecEligibility(node: string, context: RunContext):
     type: 'warned',
     subject: node,
     headline,
-    advice: `to allow quick boots again: rm /var/lib/proxroll/${getKexecBootHistoryPath(node)}`,
+    advice: rich`to allow quick boots again: ${cmd`rm /var/lib/proxroll/${getKexecBootHistoryPath(node)}`}`,
   });
 }
 
 /** Returns advice for a node that has not recovered from a quick boot, which does not reset any hardware. */
-export function findKexecRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
+export function findKexecRecoveryAdvice(node: string, { state }: RunContext): RichText | undefined {
   const reboot = state().steps.get(buildNodeStepId(node, 'reboot'));
   if (reboot?.step.kind !== 'reboot' || reboot.step.by !== 'quick') return undefined;
-  return `a quick boot does not reset hardware, so power-cycle ${node} if a device is missing; otherwise fix the problem above; then: proxroll resume`;
+  return rich`a quick boot does not reset hardware, so power-cycle ${node} if a device is missing; otherwise fix the problem above; then: ${cmd`proxroll resume`}`;
 }

@@ -12,6 +12,7 @@ import type { DisarmRebootAlertStep, ArmRebootAlertStep } from '../../../../mode
 import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../../engine/context/step-handler.ts';
 import { isTransientError } from '../../../../engine/errors/transient-errors.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;
 
@@ -57,7 +58,7 @@ export const startRebootAlertTimersHandler: StepHandler<ArmRebootAlertStep> = {
   onTimeout: createPauseOnTimeoutHandler(
     'guard.failed',
     (node) => `could not set up the alert that other nodes send if ${node} does not come back from its reboot`,
-    'check the nodes listed above, then: proxroll resume',
+    rich`check the nodes listed above, then: ${cmd`proxroll resume`}`,
   ),
 };
 
@@ -79,7 +80,7 @@ export const stopRebootAlertTimersHandler: StepHandler<DisarmRebootAlertStep> = 
   onTimeout: createPauseOnTimeoutHandler(
     'guard.failed',
     (node) => `${node} is back, but other nodes may still report it as down: their alert timers could not be stopped`,
-    "on those nodes: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
+    rich`on those nodes: ${cmd`systemctl stop 'proxroll-guard-*.timer'`}, then: ${cmd`proxroll resume`}`,
   ),
 };
 

@@ -15,6 +15,7 @@ import { getHostShell, type RunContext } from '../../../../engine/context/run-co
 import { isStepPreparing } from '../../../../engine/steps/step-execution.ts';
 import { UnreadableStateError } from '../../../../engine/errors/transient-errors.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Asks the node to reboot. If the connection drops before the reply, the request may still have arrived, so the function checks the node's
@@ -129,6 +130,6 @@ export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'
   throw new PauseError('reboot.refused', {
     headline: `${node} did not shut down after the reboot request`,
     evidence: `it is still running; ${log === '' ? 'the reboot command logged nothing' : `the reboot command logged: ${log}`}`,
-    advice: `run systemd-inhibit --list on ${node} to see what blocks the reboot, and wait for it to finish; then: proxroll resume`,
+    advice: rich`run ${cmd`systemd-inhibit --list`} on ${node} to see what blocks the reboot, and wait for it to finish; then: ${cmd`proxroll resume`}`,
   });
 }

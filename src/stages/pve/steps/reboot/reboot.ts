@@ -59,6 +59,7 @@ import { decideAndPerform } from '../../migration/round.ts';
 import { beginRound, createSession } from '../../migration/session.ts';
 import { noteBootAfterReboot } from '../verify/kernel-records.ts';
 import { findNodeRollback } from '../../../../model/run/run-spec.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
@@ -174,7 +175,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       throw new PauseError('reboot.old-kernel', {
         headline: `${node} booted an unexpected kernel`,
         evidence: `it is running ${running} instead of ${expectedKernel}`,
-        advice: `check "proxmox-boot-tool kernel list" and "proxmox-boot-tool status" on ${node}, reboot it manually into ${expectedKernel}, then: proxroll resume`,
+        advice: rich`check "${cmd`proxmox-boot-tool kernel list`}" and "${cmd`proxmox-boot-tool status`}" on ${node}, reboot it manually into ${expectedKernel}, then: ${cmd`proxroll resume`}`,
       });
     }
     if (by === 'quick' && (await runQuery(shell, wasBootedByKexecQuery)))
@@ -194,8 +195,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       evidence,
       advice:
         trial === undefined
-          ? `check the console of ${node}${by === 'quick' ? '; after a power cycle it boots normally;' : ','} then: proxroll resume`
-          : `check the console of ${node}; after a power cycle it boots kernel ${trial.before}; then: proxroll resume`,
+          ? rich`check the console of ${node}${by === 'quick' ? '; after a power cycle it boots normally;' : ','} then: ${cmd`proxroll resume`}`
+          : rich`check the console of ${node}; after a power cycle it boots kernel ${trial.before}; then: ${cmd`proxroll resume`}`,
     },
   }),
 };
@@ -373,7 +374,7 @@ async function waitUntilGuestsAutostarted(node: string, context: RunContext): Pr
         throw new PauseError('reboot.unsafe', {
           headline: `${formatRefusal(node, context)}: it has booted and is still starting its guests`,
           evidence: `pve-guests is ${pveGuestsState}`,
-          advice: `on ${node}: systemctl status pve-guests; then: proxroll resume`,
+          advice: rich`on ${node}: ${cmd`systemctl status pve-guests`}; then: ${cmd`proxroll resume`}`,
         });
       },
     };
@@ -404,7 +405,7 @@ async function assertNodeEmpty(
     throw new PauseError('reboot.unsafe', {
       headline: `${formatRefusal(node, context)}: guests are running on it`,
       evidence: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
-      advice: `find out who started these guests on ${node}, then: proxroll resume`,
+      advice: rich`find out who started these guests on ${node}, then: ${cmd`proxroll resume`}`,
     });
   await decideAndPerform((situation) => recordGuestsLeftOnNode(node, { guests, cluster }, situation), session);
 }
@@ -427,7 +428,7 @@ async function assertQuorum(node: string, cluster: ClusterState, context: RunCon
         throw new PauseError('reboot.unsafe', {
           headline: `${formatRefusal(node, context)}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
           evidence: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed${stopped === undefined ? '' : `; ${stopped.evidence}`}`,
-          advice: `${stopped === undefined ? '' : `${stopped.advice}; otherwise `}check pvecm status and bring the missing node or QDevice back online, then: proxroll resume`,
+          advice: rich`${stopped === undefined ? '' : `${stopped.advice}; otherwise `}check ${cmd`pvecm status`} and bring the missing node or QDevice back online, then: ${cmd`proxroll resume`}`,
         });
       },
     };

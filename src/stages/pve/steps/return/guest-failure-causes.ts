@@ -14,6 +14,7 @@ import { refreshClusterState } from '../../discovery/refresh.ts';
 import { learnFromCanaryPause } from '../verify/canary-pauses.ts';
 import { learnFromPause } from '../verify/kernel-records.ts';
 import { readRemainingSuspects, recordFailedReturn } from './return-records.ts';
+import { cmd, joinText, rich } from '../../../../model/text/rich-text.ts';
 
 /**
  * Explains a pause by the stopped guests that serve or route the storage of all its unresponsive guests. One on the patched node does not
@@ -34,11 +35,11 @@ export async function blameStoppedStorageProviders(pause: PauseError, node: stri
     (guest) => guest.node !== node && guestsDown.some((vmid) => isNeededBy(vmid)(guest)),
   );
   if (!explainsAll(stopped)) return undefined;
-  const starts = stopped.map(({ node: host, kind, vmid }) => `on ${host}: ${getGuestCliTool(kind)} start ${vmid}`);
+  const starts = stopped.map(({ node: host, kind, vmid }) => rich`on ${host}: ${cmd`${getGuestCliTool(kind)} start ${vmid}`}`);
   return new PauseError(pause.code, {
     ...pause.reason,
     evidence: [evidence, ...stopped.map((guest) => `the storage needs ${formatGuestTitle(guest)}, which is stopped`)].join('; '),
-    advice: [...starts, advice].join('; '),
+    advice: joinText([...starts, advice], '; '),
   });
 }
 
@@ -83,7 +84,7 @@ export async function blameUpdates(cause: PauseError, nodeInTurn: string, contex
   return new PauseError(pause.code, {
     ...reason,
     evidence: `${reason.evidence}; suspect packages: ${formatPackageVersions(suspects)}`,
-    advice: `${reason.advice}; ${formatPackageRollbackAdvice(node, suspects)}`,
+    advice: rich`${reason.advice}; ${formatPackageRollbackAdvice(node, suspects)}`,
   });
 }
 

@@ -18,6 +18,7 @@ import { findGuestChange } from '../../guest-decisions/guest-state.ts';
 import { beginRound, createSession } from '../../migration/session.ts';
 import { readTimeline } from '../../../../engine/journal/timeline.ts';
 import { createNodeHealthReader, readRequestDuringReturn } from './return-permission.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 export const returnGuestsHandler: StepHandler<MoveGuestsBackStep> = {
   run: async (step, _remembered, context) => {
@@ -73,7 +74,7 @@ function buildTimeoutReason({ node }: MoveGuestsBackStep, evidence: string): Pau
   return {
     headline: `timed out while returning guests to ${node}`,
     evidence,
-    advice: 'proxroll status lists the guests that have not been moved back; to try again: proxroll resume',
+    advice: rich`proxroll status lists the guests that have not been moved back; to try again: ${cmd`proxroll resume`}`,
   };
 }
 

@@ -13,6 +13,7 @@ import { PauseError } from '../../../../model/run/pause.ts';
 import { maxReasonLength, toSingleLine } from '../../../../model/text/untrusted-text.ts';
 import { isUptimeWithin } from '../../../../model/time/age.ts';
 import { changeUpdateTrials } from '../../discovery/kernels/update-trials.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 function getAcceptanceId({ node, canary }: CanaryStep): string {
   return `${node}/canary/${canary.vmid}`;
@@ -22,7 +23,7 @@ export function isCanaryAccepted(step: CanaryStep, context: RunContext): boolean
   return listAcceptedIds(context.state()).includes(getAcceptanceId(step));
 }
 
-export const repairAdvice = 'repair it, then: proxroll resume';
+export const repairAdvice = rich`repair it, then: ${cmd`proxroll resume`}`;
 
 /** The canary has been started on the updates, and does not work. `learnFromCanaryPause` completes this pause. */
 export function createFailurePause({ node, canary }: CanaryStep, symptom: string, evidence: string): PauseError {
@@ -31,7 +32,7 @@ export function createFailurePause({ node, canary }: CanaryStep, symptom: string
 
 export interface TrialObstacle {
   readonly evidence: string;
-  readonly remedy: string;
+  readonly remedy: RichText;
   /** True if the canary is stopped or does not answer. */
   readonly isDown?: boolean;
 }
@@ -44,7 +45,7 @@ export function createNotTriedPause(step: CanaryStep, { evidence, remedy, isDown
   return new PauseError('canary.not-tried', {
     headline,
     evidence,
-    advice: `${remedy}; then: proxroll resume; or give the other nodes this update untried: proxroll resume --accept ${id}`,
+    advice: rich`${remedy}; then: ${cmd`proxroll resume`}; or give the other nodes this update untried: ${cmd`proxroll resume --accept ${id}`}`,
     acceptable: [{ id, subject: node, headline }],
     ...(isDown ? { guestsDown: [canary.vmid] } : {}),
   });
@@ -73,7 +74,7 @@ export async function learnFromCanaryPause(pause: PauseError, node: string, cont
   return new PauseError(pause.code, {
     headline,
     evidence: `${evidence}; suspect: ${formatPackageVersions(suspects)}`,
-    advice: `${formatPackageRollbackAdvice(node, suspects)}; or ${advice}; or give the other nodes this update anyway: proxroll resume --accept ${id}`,
+    advice: rich`${formatPackageRollbackAdvice(node, suspects)}; or ${advice}; or give the other nodes this update anyway: ${cmd`proxroll resume --accept ${id}`}`,
     acceptable: [{ id, subject: node, headline }],
     // Only this step decides about the canary, so the recovery gate must not pause for it a second time.
     guestsDown: [step.canary.vmid],

@@ -41,6 +41,7 @@ import {
   type TrialObstacle,
 } from './canary-pauses.ts';
 import { findWave } from '../../../../engine/journal/turn-waves.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> = {
   remember: async (step, context) => {
@@ -89,18 +90,18 @@ function describeStoppedCanary(step: CanaryStep, context: RunContext): TrialObst
   const error = listMovesOfGuest(context.state(), step.canary.vmid).at(-1)?.targetError;
   return error === undefined
     ? { evidence: 'it has stopped since the plan was made', remedy: formatStartAdvice(step), isDown: true }
-    : { evidence: `the run could not start it: ${error}`, remedy: `fix the cause; ${formatStartAdvice(step)}`, isDown: true };
+    : { evidence: `the run could not start it: ${error}`, remedy: rich`fix the cause; ${formatStartAdvice(step)}`, isDown: true };
 }
 
-function formatStartAdvice({ node, canary }: CanaryStep): string {
-  return `on ${node}: ${getGuestCliTool(canary.kind)} start ${canary.vmid}`;
+function formatStartAdvice({ node, canary }: CanaryStep): RichText {
+  return rich`on ${node}: ${cmd`${getGuestCliTool(canary.kind)} start ${canary.vmid}`}`;
 }
 
 /** The disruption gate waits for a lock, so that the executor asks for requests and the window again afterwards. */
 async function readLock({ node, canary }: CanaryStep, context: RunContext): Promise<readonly QueryResult<MachineDependency>[]> {
   const status = await runQuery(getHostShell(context, node), guestStatusQuery(canary));
   if (status.kind === 'not-here' || status.lock === undefined) return [];
-  const fix = `make sure that no task is using ${canary.title}, then on ${node}: ${formatUnlockCommand(canary)}`;
+  const fix = rich`make sure that no task is using ${canary.title}, then on ${node}: ${formatUnlockCommand(canary)}`;
   return [knownValue({ kind: 'lock', lock: status.lock, fix, provider: canary.title })];
 }
 
@@ -209,7 +210,7 @@ async function verifyProbes(step: CanaryStep, context: RunContext): Promise<Step
 
 async function findProblem(baselines: readonly MachineBaseline[], context: RunContext): Promise<string | undefined> {
   const [first] = await waitForRecovery(buildRecoveryTargets(baselines, false, context), { purpose: 'report', timeoutMs: 0 }, context);
-  return first?.problem;
+  return first?.problem.toString();
 }
 
 /**

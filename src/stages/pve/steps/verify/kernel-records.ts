@@ -29,6 +29,7 @@ import {
 } from '../../../../gates/kernels/kernel-record.ts';
 import { isKernelAccepted, listKnownProblems, listNodeVerdicts, listOpenAreas } from '../../../../gates/node-health/open-damage.ts';
 import { withAddedPackages } from '../../../../engine/turns/machine-changes.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
 
 declare module '../../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -213,7 +214,7 @@ export function addKernelAdvice(pause: PauseError, suspect: SuspectKernel | unde
   return new PauseError(pause.code, {
     ...pause.reason,
     evidence: `${evidence}; ${formatSuspectPackages(suspect)}`,
-    advice: `${advice}${accept}; or, ${formatKernelRollbackAdvice(suspect)}`,
+    advice: rich`${advice}${accept}; or, ${formatKernelRollbackAdvice(suspect)}`,
     ...(offered.length === 0 ? {} : { acceptable: [...acceptable, ...offered] }),
   });
 }

@@ -36,6 +36,7 @@ import { addKernelAdvice, recordAcceptances, recordKernelFailure } from './kerne
 import { createBlockedPause } from '../blocked-pause.ts';
 import { isLasting, toKernelFailure } from '../../../../gates/kernels/kernel-record.ts';
 import { readTurn } from '../../../../engine/turns/turn-state.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;
@@ -145,7 +146,10 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
       subject: node,
       headline: `cannot tell whether ${node} is still healthy after its update`,
       evidence: headline,
-      advice: area === 'kernel-log' ? `check journalctl -k on ${node}, or set "kernel_errors: warn"` : `investigate the cause on ${node}`,
+      advice:
+        area === 'kernel-log'
+          ? rich`check ${cmd`journalctl -k`} on ${node}, or set "kernel_errors: warn"`
+          : `investigate the cause on ${node}`,
     };
   const repair = area === 'ceph' ? findCephRepair(node, newKernel !== undefined) : 'fix the problems listed above';
   return {
@@ -154,7 +158,8 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
     subject: node,
     headline: `${node} got worse after its update: ${headline}`,
     evidence: `${headline}; ${describeSuspects(patched, context)}`,
-    advice: [`${repair}, then: proxroll resume`, ...(newKernel === undefined ? [] : [formatKernelRollbackAdvice(newKernel)])].join(
+    advice: joinText(
+      [rich`${repair}, then: ${cmd`proxroll resume`}`, ...(newKernel === undefined ? [] : [formatKernelRollbackAdvice(newKernel)])],
       '; or, ',
     ),
     ...omitUndefined({ key }),
@@ -162,9 +167,9 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
 }
 
 /** After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data. */
-function findCephRepair(node: string, hasNewKernel: boolean): string {
-  const inspect = `see ceph health detail, and check the daemons and Ceph's networks on ${node}`;
-  return hasNewKernel ? inspect : `${inspect}; if a disk has failed, run ceph osd out ID and let Ceph recover`;
+function findCephRepair(node: string, hasNewKernel: boolean): RichText {
+  const inspect = rich`see ${cmd`ceph health detail`}, and check the daemons and Ceph's networks on ${node}`;
+  return hasNewKernel ? inspect : rich`${inspect}; if a disk has failed, run ${cmd`ceph osd out ID`} and let Ceph recover`;
 }
 
 function describeSuspects({ node, newKernel }: PatchedNode, context: RunContext): string {
@@ -196,7 +201,7 @@ async function findKernelErrorPause(
   const pause = new PauseError('node.kernel-error', {
     headline: `the kernel of ${node} has logged new errors since its turn, so ${consequence}`,
     evidence: headline,
-    advice: `review them with journalctl -k -p warning on ${node}; if they are harmless: proxroll resume`,
+    advice: rich`review them with ${cmd`journalctl -k -p warning`} on ${node}; if they are harmless: ${cmd`proxroll resume`}`,
     kernelErrors,
     suspects: [node],
   });
@@ -204,11 +209,11 @@ async function findKernelErrorPause(
 }
 
 /** The command that shows more, for each area that can have warnings during a run. */
-const inspectionCommands: Partial<Record<NodeHealthArea, string>> = {
-  'kernel-log': 'journalctl -k -p warning',
-  boot: 'journalctl -b -1 -e',
-  storage: 'pvesm status',
-  pool: 'zpool status',
+const inspectionCommands: Partial<Record<NodeHealthArea, RichText>> = {
+  'kernel-log': cmd`journalctl -k -p warning`,
+  boot: cmd`journalctl -b -1 -e`,
+  storage: cmd`pvesm status`,
+  pool: cmd`zpool status`,
 };
 
 async function logWarnings(node: string, differences: readonly NodeProblem[], context: RunContext): Promise<void> {
@@ -217,7 +222,7 @@ async function logWarnings(node: string, differences: readonly NodeProblem[], co
     const rejoin = steps.get(buildNodeStepId(node, 'rejoin'));
     if ((rejoin?.status === 'done' && rejoin.detail === headline) || warnings.some((warning) => warning.headline === headline)) continue;
     const command = system === undefined ? inspectionCommands[area] : redundancyStatusCommands[system];
-    await context.record({ type: 'warned', subject: node, headline, advice: command === undefined ? '' : `on ${node}: ${command}` });
+    await context.record({ type: 'warned', subject: node, headline, advice: command === undefined ? '' : rich`on ${node}: ${command}` });
   }
 }
 
@@ -280,7 +285,7 @@ export async function listFinalNodeProblems(context: RunContext): Promise<readon
   return reports;
 }
 
-async function reportProblems(judged: JudgedNode, context: RunContext): Promise<string> {
+async function reportProblems(judged: JudgedNode, context: RunContext): Promise<RichText> {
   const { node, newKernel, verdict } = judged;
   await recordKernelFailure(node, toKernelFailure(verdict.problems.filter(isLasting)), context);
   const texts = verdict.problems.map(({ headline, kernelErrors, isUnknown }) => {
@@ -289,5 +294,5 @@ async function reportProblems(judged: JudgedNode, context: RunContext): Promise<
   });
   const isWorse = verdict.problems.some(({ isUnknown }) => isUnknown !== true);
   const blame = [describeSuspects(judged, context), ...(newKernel === undefined ? [] : [formatKernelRollbackAdvice(newKernel)])];
-  return [...new Set(texts), ...(isWorse ? blame : [])].join('; ');
+  return joinText([...new Set(texts), ...(isWorse ? blame : [])], '; ');
 }

@@ -12,6 +12,7 @@ import type { HaFacts } from '../../../../model/cluster/cluster-state.ts';
 import type { NodeReadings } from '../../../../model/cluster/node-health.ts';
 import type { NodeHealthBaseline } from '../../../../model/plan/step.ts';
 import type { RecoveryProblem } from '../../../../gates/admission/acceptance.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export interface NodeReadiness {
   readonly audit: QueryResult<string>;
@@ -156,15 +157,16 @@ export function listHaRecoveryProblems(node: string, ha: HaFacts, isLrmBlocked =
 }
 
 /** Returns instructions for clearing the HA services on the node that are in the `error` or `freeze` state, if there are any. */
-export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefined {
+export function findHaRecoveryAdvice(node: string, ha: HaFacts): RichText | undefined {
   const services = ha.kind === 'unused' ? [] : ha.services;
   const hints = services.flatMap((service) =>
     service.node === node && service.state === 'error' ? [formatClearHaErrorHint(service.sid)] : [],
   );
-  if (hints.length > 0) return `find the cause in the task log and clear the error: ${hints.join('; ')}; then: proxroll resume`;
+  if (hints.length > 0)
+    return rich`find the cause in the task log and clear the error: ${joinText(hints, '; ')}; then: ${cmd`proxroll resume`}`;
   const isFrozen = services.some((service) => service.node === node && service.state === 'freeze');
   const isInMaintenance = ha.kind === 'used' && ha.nodes[node]?.maintenanceRequested === true;
-  return isFrozen && !isInMaintenance ? `${formatFrozenHaServiceHint(node)}; then: proxroll resume` : undefined;
+  return isFrozen && !isInMaintenance ? rich`${formatFrozenHaServiceHint(node)}; then: ${cmd`proxroll resume`}` : undefined;
 }
 
 function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly RecoveryProblem[]): readonly RecoveryProblem[] {

@@ -45,8 +45,9 @@ import { explainStorageOutage, type StorageOutage } from '../../checks/nodes/sto
 import { listNodesWithout } from '../../../../config/node-settings.ts';
 import { resolveKernelLog } from '../../discovery/kernels/kernel-log.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
+import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
-const defaultAdvice = 'fix the problems listed above, then: proxroll resume';
+const defaultAdvice = rich`fix the problems listed above, then: ${cmd`proxroll resume`}`;
 
 export const waitForNodeRejoinHandler: StepHandler<WaitForNodeRecoveryStep> = {
   run: () => Promise.resolve(),
@@ -126,8 +127,8 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
       findRedundancyAdvice(worse) ??
       findCephAdvice(step, ceph, worse, context) ??
       damage.advice;
-    const otherRepair = outages.length === open.length ? 'then: proxroll resume' : (nodeRepair ?? defaultAdvice);
-    const repair = outages.length === 0 ? nodeRepair : [...outages.map(({ advice }) => advice), otherRepair].join('; ');
+    const otherRepair = outages.length === open.length ? rich`then: ${cmd`proxroll resume`}` : (nodeRepair ?? defaultAdvice);
+    const repair = outages.length === 0 ? nodeRepair : joinText([...outages.map(({ advice }) => advice), otherRepair], '; ');
     if (isManual && acceptable.length > 0 && !isOnlyHealing && getStepElapsedMs(step, context) >= differenceGraceMs)
       throw new PauseError('rejoin.deadline', {
         headline: describeUndrainFailure(step.node),
@@ -147,7 +148,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
     return answer;
   }
   for (const storage of clusterView.unreachableStorages) {
-    const advice = `if the storage server should be online, check it with: pvesm status --storage ${posixQuote(storage)}`;
+    const advice = rich`if the storage server should be online, check it with: ${cmd`pvesm status --storage ${posixQuote(storage)}`}`;
     await context.record({
       type: 'warned',
       subject: step.node,
@@ -161,7 +162,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   throw new PauseError('rejoin.kernel-error', {
     headline: `${node} is back, but its kernel has logged new errors`,
     evidence: kernelLog.headline,
-    advice: `review them with journalctl -k -p warning on ${node}; if they are harmless: proxroll resume`,
+    advice: rich`review them with ${cmd`journalctl -k -p warning`} on ${node}; if they are harmless: ${cmd`proxroll resume`}`,
     kernelErrors: kernelLog.kernelErrors,
   });
 }
@@ -188,9 +189,9 @@ function isProvidedByOtherNode({ stoppedProviders }: StorageOutage, node: string
   return stoppedProviders.length > 0 && stoppedProviders.every((guest) => guest.node !== node);
 }
 
-function findRedundancyAdvice(problems: readonly NodeProblem[]): string | undefined {
+function findRedundancyAdvice(problems: readonly NodeProblem[]): RichText | undefined {
   const system = problems.find((problem) => problem.system !== undefined)?.system;
-  return system && `restore the redundancy, or accept the risk by adding ${system} to unchecked_storage; then: proxroll resume`;
+  return system && rich`restore the redundancy, or accept the risk by adding ${system} to unchecked_storage; then: ${cmd`proxroll resume`}`;
 }
 
 function findCephAdvice(
@@ -198,19 +199,19 @@ function findCephAdvice(
   ceph: CephReading,
   problems: readonly NodeProblem[],
   context: RunContext,
-): string | undefined {
+): RichText | undefined {
   const needsOsds = ceph.problems.length > 0 || problems.some(({ area, key }) => area === 'ceph' && key === undefined);
   if (!needsOsds || ceph.isRecovering || ceph.hasDownOsds !== true) return undefined;
   // After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data.
   const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
   const hasNewKernel = reboot?.status === 'done' && reboot.kernel !== before.kernel;
-  const failedDisk = hasNewKernel ? '' : '; if a disk has failed, run ceph osd out ID and let Ceph recover';
-  return `start the OSDs of ${node} that ceph osd tree shows as down${failedDisk}; then: proxroll resume`;
+  const failedDisk = hasNewKernel ? '' : rich`; if a disk has failed, run ${cmd`ceph osd out ID`} and let Ceph recover`;
+  return rich`start the OSDs of ${node} that ceph osd tree shows as down${failedDisk}; then: ${cmd`proxroll resume`}`;
 }
 
-function addAcceptAdvice(repair: string | undefined, acceptable: readonly AcceptableFinding[]): string {
+function addAcceptAdvice(repair: RichText | undefined, acceptable: readonly AcceptableFinding[]): RichText {
   const options = acceptable.map(({ id }) => `--accept ${id}`).join(' ');
-  return `${repair ?? defaultAdvice}; or, to continue with the node as it is: proxroll resume ${options}`;
+  return rich`${repair ?? defaultAdvice}; or, to continue with the node as it is: ${cmd`proxroll resume ${options}`}`;
 }
 
 /**
@@ -357,7 +358,7 @@ function assertOnbootGuestsRunning(step: WaitForNodeRecoveryStep, down: ClusterC
   throw new PauseError('guest.lost', {
     headline: `${node} is ${state}, but ${titles} ${does} not running`,
     evidence,
-    advice: `check the task log of ${node} and start ${it}, then: proxroll resume (you can resume even if you leave ${it} stopped)`,
+    advice: rich`check the task log of ${node} and start ${it}, then: ${cmd`proxroll resume`} (you can resume even if you leave ${it} stopped)`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
 }
@@ -365,7 +366,7 @@ function assertOnbootGuestsRunning(step: WaitForNodeRecoveryStep, down: ClusterC
 async function checkHaRecovery(
   node: string,
   context: RunContext,
-): Promise<{ readonly problems: readonly string[]; readonly advice?: string }> {
+): Promise<{ readonly problems: readonly string[]; readonly advice?: RichText }> {
   const { ha } = context.getClusterState();
   if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
   const now = await readHaManagerFacts(getLocalShell(context), context.runtime.ports.clock.now());

@@ -5,6 +5,7 @@ import type { Step } from '../../../../model/plan/step.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { isAtOrAfter, measureAge } from '../../../../model/time/age.ts';
 import { readTimeline } from '../../../../engine/journal/timeline.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 /** Ceph recovery, ZFS resilvering and other resyncs can take hours on slow disks, and no other node may go down until they finish. */
 export const healingTimeoutMs = 6 * 3_600_000;
@@ -16,7 +17,7 @@ const healingWarningDelayMs = 5 * 60_000;
 export const healingPollIntervalMs = 30_000;
 
 const systemTitles = { Ceph: 'Ceph', ZFS: 'ZFS', ...redundancySystemTitles } as const;
-const statusCommands = { ZFS: 'zpool status', ...redundancyStatusCommands } as const;
+const statusCommands = { ZFS: cmd`zpool status`, ...redundancyStatusCommands } as const;
 
 /**
  * Warns once per step that a storage system is slow to recover.
@@ -42,7 +43,7 @@ export async function warnAboutSlowHealing(
       type: 'warned',
       subject: node,
       headline: `${what}: ${problems.join('; ')}`,
-      advice: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `${statusCommands[system]} on ${node}`}`,
+      advice: rich`no action needed; to follow the progress, run ${system === 'Ceph' ? cmd`ceph -s` : rich`${statusCommands[system]} on ${node}`}`,
     });
   return true;
 }

@@ -8,6 +8,7 @@ import { mapQueryResult, type QueryResult } from '../../../../model/query-result
 import { scriptSyntaxErrorQuery, webInterfaceScripts } from '../../clients/web-interface.ts';
 import type { StorageStatesByNode } from '../../discovery/nodes/node-health.ts';
 import { withAddedPackages } from '../../../../engine/turns/machine-changes.ts';
+import { cmd, rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 declare module '../../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -21,7 +22,7 @@ const storagePackagePattern = /storage|-proxmox(-|$)/;
 
 export interface UpgradeDamage {
   readonly problems: readonly RecoveryProblem[];
-  readonly advice?: string;
+  readonly advice?: RichText;
 }
 
 function listUpgradedPackages(node: string, context: RunContext): readonly string[] {
@@ -61,6 +62,6 @@ export async function checkWebInterface(node: string, context: RunContext): Prom
     }
   }
   if (broken.length === 0) return { problems };
-  const advice = `remove the hook in /etc/apt/apt.conf.d that patches the file, on every node; on ${node}: apt reinstall ${broken.join(' ')}; then: proxroll resume`;
+  const advice = rich`remove the hook in /etc/apt/apt.conf.d that patches the file, on every node; on ${node}: ${cmd`apt reinstall ${broken.join(' ')}`}; then: ${cmd`proxroll resume`}`;
   return { problems, advice };
 }

@@ -34,6 +34,6 @@ test('names the votes of a node that holds the majority of a larger cluster', ()
 });
 
 test('suggests removing a disconnected quorum device only where the nodes can do without it', () => {
-  assert.match(findBlocker([1, 1, 1, 1], device(1, false)).advice, /pvecm qdevice remove$/);
-  assert.doesNotMatch(findBlocker([1, 1], device(1, false)).advice, /remove/);
+  assert.match(String(findBlocker([1, 1, 1, 1], device(1, false)).advice), /pvecm qdevice remove$/);
+  assert.doesNotMatch(String(findBlocker([1, 1], device(1, false)).advice), /remove/);
 });

@@ -421,5 +421,5 @@ test('guest-moves: points to the line of an existing key, because a duplicate wo
   };
   assert.deepEqual(oneLine(loadedFrom('guests: { default: migrate }'))[0]?.[1]?.[0], 'guests.policy.101: shutdown');
   const [finding] = runCheck('guest-moves', loadedFrom('guests:\n  by_vmid:\n    102: migrate\n'));
-  assert.match(finding?.advice ?? '', /change guests\.policy\.102 \(\/c\.yaml:3\) to shutdown/);
+  assert.match(String(finding?.advice ?? ''), /change guests\.policy\.102 \(\/c\.yaml:3\) to shutdown/);
 });

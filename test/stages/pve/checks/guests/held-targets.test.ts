@@ -26,7 +26,7 @@ guests: { 105: { on: pve2, memory: 1GiB }, 106: { on: pve2, memory: 1GiB } }
 config: { limits: { moves_at_once: 1 } }
 expect: { run: paused, pause: drain.no-target }`);
   const [pause] = events.flatMap((event) => (event.type === 'run.paused' ? [event] : []));
-  assert.match(pause?.advice ?? '', /^to release the hold: proxroll unhold pve1, or /);
+  assert.match(String(pause?.advice ?? ''), /^to release the hold: proxroll unhold pve1, or /);
 });
 
 test('the first advice for a guest whose targets are on hold is to release one', async () => {

@@ -117,8 +117,8 @@ test('does not suggest stopping a guest whose node is offline or does not report
     { nodes: buildThreeNodes('pve2', {}, { online: false }), guests: [guest(101, { node: 'pve2' })] },
   ]) {
     const [finding] = runCheck('guest-policy', { cluster: clusterState(facts), config: config({ guests: { policy: { all: 'block' } } }) });
-    assert.match(finding?.advice ?? '', /^let proxroll /);
-    assert.doesNotMatch(finding?.advice ?? '', /stop it/);
+    assert.match(String(finding?.advice ?? ''), /^let proxroll /);
+    assert.doesNotMatch(String(finding?.advice ?? ''), /stop it/);
   }
 });
 

@@ -278,7 +278,7 @@ for (const [what, nodes, remedy] of [
   test(`the pause for a guest without a target fits the cause if ${what}`, () => {
     const { actions } = decideGuestActions({ goal: 'off-node', step: drainStep }, buildDrainSituation({ ...needsNewQemu, nodes }));
     const [pause] = actions.flatMap((action) => (action.kind === 'remember' ? (action.update.pause ?? []) : []));
-    assert.match(pause?.reason.advice ?? '', remedy);
+    assert.match(String(pause?.reason.advice ?? ''), remedy);
   });
 
 const ignoredByHa = (home: string) => ({

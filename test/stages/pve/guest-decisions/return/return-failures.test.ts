@@ -106,7 +106,7 @@ testRows<World>(
   ],
   (world) => {
     const pause = findStartFailureOnPatchedNode(world.step ?? returnStep, situate(world));
-    return pause === undefined ? [] : [pause.code, pause.reason.headline, pause.reason.evidence, pause.reason.advice];
+    return pause === undefined ? [] : [pause.code, pause.reason.headline, pause.reason.evidence, String(pause.reason.advice)];
   },
 );
 
@@ -125,11 +125,11 @@ test('names an unreachable storage if a failed guest needs it', () => {
   const cluster = { storages: knownValue(['pve1', 'pve2', 'pve3'].map((node) => storage(node, 'nfs', { available: false }))) };
   const several = findReturnFailure(returnStep, situate({ ...two, cluster }))?.reason;
   assert.equal(several?.evidence, 'vm 101: it failed; vm 102: it failed; no node can reach storage nfs');
-  assert.match(several.advice, /^make storage nfs available again, then: proxroll resume; /);
+  assert.match(String(several.advice), /^make storage nfs available again, then: proxroll resume; /);
   const findSingle = (vmid: number) =>
     findStartFailureOnPatchedNode(returnStep, situate({ ...noStart, guests: [on('pve1', vmid, down)], cluster }))?.reason;
   assert.equal(findSingle(101)?.evidence, 'vm 101: no way; no node can reach storage nfs');
-  assert.match(findSingle(101)?.advice ?? '', /^make storage nfs available again before pve2 is patched; /);
+  assert.match(String(findSingle(101)?.advice ?? ''), /^make storage nfs available again before pve2 is patched; /);
   assert.equal(findSingle(102)?.evidence, 'vm 101: no way');
 });
 

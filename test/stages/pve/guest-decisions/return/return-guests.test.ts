@@ -559,7 +559,7 @@ test('passes on the advice for an HA service that has failed', () => {
   const { outcome } = playReturn({ ...returning, service: { state: 'error' } });
   assert.ok(outcome.kind === 'error' && outcome.error instanceof PauseError);
   assert.equal(outcome.error.reason.evidence, 'given up: vm:101 (error on pve2)');
-  assert.match(outcome.error.reason.advice, /ha-manager set vm:101 --state disabled/);
+  assert.match(String(outcome.error.reason.advice), /ha-manager set vm:101 --state disabled/);
 });
 
 test('tells the gate which guests are about to start, and that the move is optional', () => {

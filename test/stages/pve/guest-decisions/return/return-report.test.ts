@@ -175,9 +175,9 @@ test("gives the start command for a consumer only together with its server's pre
         action.kind === 'journal' ? [[1, action.event]] : [],
       );
     });
-    return situate({ journal: [...shutDown(), ...shutDown(102), ...warnings] }).run.temporaryChanges.map((change) =>
-      formatRevertCommand(change),
-    );
+    return situate({ journal: [...shutDown(), ...shutDown(102), ...warnings] })
+      .run.temporaryChanges.map((change) => formatRevertCommand(change))
+      .map(String);
   };
   const held = { precondition: 'restart vm 100' };
   assert.deepEqual(listCommands(held), ['first restart vm 100; only then: on pve1: qm start 101', 'on pve1: qm start 102']);

@@ -64,7 +64,7 @@ config: { deadlines: { drain: 1 }, limits: { moves_at_once: 1 } }`);
   const { code, reason } = await harness.driveToPause(drainHandler.run(drain, {}, harness.context));
   assert.deepEqual([code, describeGuest(harness), describeGuest(harness, 104)], ['drain.deadline', 'running on pve3', 'running on pve2']);
   assert.match(reason.evidence, /vm 102 \(db\)[^;]*$/);
-  assert.match(reason.advice, /off pve2.*; then: proxroll resume$/);
+  assert.match(String(reason.advice), /off pve2.*; then: proxroll resume$/);
 });
 
 test('names the moves that the HA manager has failed at when the deadline passes', async () => {
@@ -77,7 +77,7 @@ test('names the moves that the HA manager has failed at when the deadline passes
   const { code, reason } = await harness.driveToPause(drainHandler.run(drain, {}, harness.context));
   assert.equal(code, 'drain.deadline');
   assert.match(reason.evidence, /; .*the bridge is missing/);
-  assert.match(reason.advice, /guests.policy.102: shutdown\); then: proxroll resume$/);
+  assert.match(String(reason.advice), /guests.policy.102: shutdown\); then: proxroll resume$/);
 });
 
 test('asks Proxmox VE about the waiting guests while the first one moves, and avoids a target that it refuses', async () => {

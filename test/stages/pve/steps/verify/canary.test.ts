@@ -58,7 +58,7 @@ const nodeStep = (kind: string, fields: object = {}) => ({ id: `pve/pve2/${kind}
 
 /** Returns `CODE: EVIDENCE | REMEDY`, followed by the guests that the pause names as down. */
 function formatPause({ code, reason: { evidence, advice, guestsDown = [] } }: Pick<PauseError, 'code' | 'reason'>): string {
-  return `${code}: ${evidence} | ${advice.split(/[;,] then/)[0]} [${guestsDown.join()}]`;
+  return `${code}: ${evidence} | ${String(advice).split(/[;,] then/)[0]} [${guestsDown.join()}]`;
 }
 
 function readPause(work: Promise<unknown>): Promise<string> {

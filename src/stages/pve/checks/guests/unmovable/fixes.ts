@@ -15,6 +15,7 @@ import { suggestHoldingBackReboots } from '../held-reboots.ts';
 import { getGuestPlacementForDrain } from '../placement.ts';
 import { describeGuestPolicyFix, suggestGuestPolicyFixes, withGuestPolicy } from '../policy-fixes.ts';
 import { listManualChanges, type ManualChange, type MigrationFacts } from './manual-changes.ts';
+import { joinText, rich, type RichText } from '../../../../../model/text/rich-text.ts';
 
 interface GuestChanges {
   readonly guest: GuestFacts;
@@ -55,7 +56,7 @@ export function suggestFixesForUnmovableGuests(guests: readonly GuestFacts[], co
 }
 
 /** Says what to change so that each of these nodes can run the guest. Returns `undefined` if no known change is enough. */
-export function suggestPreparingTargets(targets: readonly string[], facts: MigrationFacts): string | undefined {
+export function suggestPreparingTargets(targets: readonly string[], facts: MigrationFacts): RichText | undefined {
   const nodes = facts.cluster.nodes.filter(({ name }) => name === facts.guest.node || targets.includes(name));
   const candidates = listManualChanges({ ...facts, cluster: { ...facts.cluster, nodes } }).filter(({ startsRun }) => startsRun !== true);
   const changes = leaveOutNeedlessChanges(candidates, (some) => {
@@ -64,7 +65,7 @@ export function suggestPreparingTargets(targets: readonly string[], facts: Migra
       (target) => findMigrationObstacles(guest, target, cluster, getMigrationOptions(guest, cluster, config)).length === 0,
     );
   });
-  return changes && describeActions([{ guest: facts.guest, changes }]).join(', and ');
+  return changes && joinText(describeActions([{ guest: facts.guest, changes }]), ', and ');
 }
 
 /** @param policy The policy to give all the guests, or `undefined` to keep theirs. */
@@ -85,12 +86,12 @@ function findFix(
   if (actions.length > maxActions || !canAllBePlaced(needed, { cluster, config }, context)) return undefined;
   const isSmall = needed.every(({ changes }) => changes.every(({ cost }) => cost === 'small'));
   const run = needed.some(({ changes }) => changes.some(({ startsRun }) => startsRun)) ? ({ startsRun: true } as const) : {};
-  if (policy === undefined) return actions.length === 0 ? undefined : { fix: { how: actions.join(', and '), ...run }, isSmall };
+  if (policy === undefined) return actions.length === 0 ? undefined : { fix: { how: joinText(actions, ', and '), ...run }, isSmall };
   // The new policy is beside the point if the same changes are enough without it.
   if (canAllBePlaced(needed, context, context) && needed.every((one) => canMigrate(applyChanges({ ...context, ...one }, one.changes))))
     return undefined;
   const fix = describeGuestPolicyFix(policy, guests, context);
-  return { fix: { ...fix, how: [...actions, fix.how].join(', and '), ...run }, isSmall };
+  return { fix: { ...fix, how: joinText([...actions, fix.how], ', and '), ...run }, isSmall };
 }
 
 /**
@@ -154,7 +155,7 @@ function listPlacedGuests({ placed }: GuestPlacementResult, { cluster: { guests 
 }
 
 /** Describes each action once. If only some guests need an action, its text names them, unless its commands already do. */
-function describeActions(needed: readonly GuestChanges[]): readonly string[] {
+function describeActions(needed: readonly GuestChanges[]): readonly RichText[] {
   // Snapshots must be gone before any disk is moved, also if another guest is the first to need the move.
   // A run comes last, because it may have to move the other guests.
   const getRank = ({ cost, startsRun }: ManualChange): number => (cost === 'destructive' ? 0 : startsRun === true ? 2 : 1);
@@ -164,7 +165,7 @@ function describeActions(needed: readonly GuestChanges[]): readonly string[] {
   return [...new Set(all.map(({ action }) => action))].map((action) => {
     const same = all.filter((change) => change.action === action);
     const commands = [...new Set(same.flatMap((change) => change.commands ?? []))];
-    if (commands.length > 0) return `${action} (${commands.join('; ')})`;
-    return same.length === needed.length ? action : `for ${formatList(same.map(({ guest }) => formatGuestTitle(guest)))}, ${action}`;
+    if (commands.length > 0) return rich`${action} (${joinText(commands, '; ')})`;
+    return same.length === needed.length ? action : rich`for ${formatList(same.map(({ guest }) => formatGuestTitle(guest)))}, ${action}`;
   });
 }

@@ -22,6 +22,7 @@ import { findVersionObstacles } from '../../../../../model/guests/version-obstac
 import { doCanariesBlockRunOf } from '../canaries.ts';
 import { getPurpose } from '../../../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../../../config/run-config.ts';
+import { cmd, rich, type RichText } from '../../../../../model/text/rich-text.ts';
 
 /** The facts that decide whether a guest can migrate. */
 export interface MigrationFacts {
@@ -31,9 +32,9 @@ export interface MigrationFacts {
 }
 
 export interface ManualChange {
-  readonly action: string;
+  readonly action: RichText;
   /** The commands that make the change, each with the node to run it on. */
-  readonly commands?: readonly string[];
+  readonly commands?: readonly RichText[];
   /** A `small` change is better than a shutdown. A `large` one takes real work or is not always possible. */
   readonly cost: 'small' | 'large' | 'destructive';
   readonly startsRun?: true;
@@ -109,7 +110,7 @@ function ejectImages(facts: MigrationFacts): readonly ManualChange[] {
   const { node, vmid } = facts.guest;
   const images = listLocalImages(facts);
   if (images.length === 0) return [];
-  const commands = [`on ${node}: qm set ${vmid} ${images.map(({ key }) => `--${key} none,media=cdrom`).join(' ')}`];
+  const commands = [rich`on ${node}: ${cmd`qm set ${vmid} ${images.map(({ key }) => `--${key} none,media=cdrom`).join(' ')}`}`];
   return [{ action: 'eject the ISO image', commands, cost: 'small', apply: dropVolumes(images) }];
 }
 
@@ -265,7 +266,7 @@ function repairReplication({ guest, cluster }: MigrationFacts): readonly ManualC
   return [
     {
       action: `repair the replication to ${formatList(targets)}`,
-      commands: [`on ${guest.node}: pvesr status`],
+      commands: [rich`on ${guest.node}: ${cmd`pvesr status`}`],
       cost: 'small',
       apply: (facts) => ({ ...facts, guest: { ...facts.guest, replicas } }),
     },
@@ -328,7 +329,7 @@ function patchTargetFirst(facts: MigrationFacts): readonly ManualChange[] {
   const patchable = getPurpose(config).kind === 'node-rollback' ? [] : refusing.filter(({ name }) => !isNodeExcluded(config, name));
   const runs = patchable.flatMap((node): readonly ManualChange[] => {
     const apply = replaceNodes([withPendingPackages(node)]);
-    const commands = [...(isRunUnfinished ? ['proxroll cancel'] : []), `proxroll run --node ${node.name}`];
+    const commands = [...(isRunUnfinished ? [cmd`proxroll cancel`] : []), cmd`proxroll run --node ${node.name}`];
     return isRefusedBy(node.name, apply(facts).cluster) || doCanariesBlockRunOf(node.name, cluster, config)
       ? []
       : [{ action: `patch ${node.name} on its own first`, commands, cost: 'small', startsRun: true, apply }];

@@ -1,7 +1,4 @@
-/**
- * Describes the commands that proxroll's advice may contain. `test/model/advice-commands.test.ts` compares these tables with every message
- * in the source, so a message with a new program or a new sentence structure fails there until it is covered here.
- */
+/** Describes the commands in the advice of old files. Tests also use it to find a command that a new message has left unmarked. */
 
 /**
  * Maps each program to a regular expression for its shortest complete arguments, in which `_` stands for one operand. Without these

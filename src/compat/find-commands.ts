@@ -1,7 +1,4 @@
-/**
- * Finds the commands in advice. Journals and plans of every release store advice as one line of text, so the commands are located when the
- * text is shown. The result only affects layout and the `commands` fields of JSON output: nothing is ever executed or decided from it.
- */
+/** Finds the commands in the advice of releases up to 0.8.0, which did not mark them. Nothing is executed or decided from the result. */
 import { auxiliaryVerbs, optionsWithName, requiredArguments, sentenceWords, subjectVerbs } from './command-syntax.ts';
 
 export interface CommandSpan {
