@@ -9,7 +9,6 @@ const quotingAdvice: readonly RegExp[] = [
   /\bcheck that the server of /,
   /\bif you still trust | requires a subscription that /,
   /; running containers: /,
-  /alertmanager.* \(/is,
 ];
 
 const adviceFields: ReadonlySet<string> = new Set(['advice', 'remedy', 'how', 'byHand', 'precondition']);
@@ -27,6 +26,8 @@ export function markOldAdviceFields<T>(document: T): T;
 export function markOldAdviceFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item: unknown) => markOldAdviceFields(item));
   if (typeof value !== 'object' || value === null || isRichText(value)) return value;
+  // The advice of these warnings ends with the server's answer.
+  if ('subject' in value && value.subject === 'alertmanager') return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, item]: [string, unknown]) => [
       name,

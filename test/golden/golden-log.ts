@@ -11,6 +11,7 @@ import { parseScenario } from '../../sim/scenario/scenario.ts';
 import type { Scenario } from '../../sim/scenario/scenario.ts';
 import { formatUnifiedDiff } from './unified-diff.ts';
 import { runProxrollAgent } from '../sim/scenario-agent.ts';
+import { listUnmarkedCommands } from '../support/apparent-commands.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 export const scenariosFolder = join(root, 'test', 'scenarios');
@@ -43,10 +44,18 @@ export async function checkGoldenLog(name: string, folder = scenariosFolder): Pr
   const scenario = parsedScenarios.get(join(folder, name)) ?? tryReadScenario(name, folder);
   parsedScenarios.delete(join(folder, name));
   if (typeof scenario === 'string') return { name, problems: [scenario], log: '' };
-  const rehearsal = await runScenario(scenario, runProxrollAgent);
+  const unmarked: string[] = [];
+  const rehearsal = await runScenario(scenario, runProxrollAgent, {
+    onRunEvent: (event) =>
+      unmarked.push(...listUnmarkedCommands(event).map((command) => `the advice does not mark its command: ${command}`)),
+  });
   const log = rehearsal.log.map((line) => `${line}\n`).join('');
   // The long log diff comes first, because people read the end of the output first.
-  return { name, problems: [...compareWithExpectedLog(name, log, folder), ...findStrayFiles(name, folder), ...rehearsal.problems], log };
+  return {
+    name,
+    problems: [...compareWithExpectedLog(name, log, folder), ...findStrayFiles(name, folder), ...unmarked, ...rehearsal.problems],
+    log,
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Checks the commands in every message of the source, and in all the advice of the golden logs. A new message fails here if one of its
- * commands is not recognised, or runs on into the sentence. `src/model/text/command-syntax.ts` has the tables to extend.
+ * commands is not marked or recognised, or runs on into the sentence. `src/compat/command-syntax.ts` has the tables to extend.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -10,11 +10,13 @@ import type { Command } from 'commander';
 import type { CliEnvironment } from '../../src/cli/interfaces.ts';
 import { buildCliProgram } from '../../src/cli/program.ts';
 import { CliSession } from '../../src/cli/session.ts';
-import { listAdviceCommands } from '../../src/model/text/advice-parts.ts';
-import { requiredArguments } from '../../src/model/text/command-syntax.ts';
-import { findCommandSpans } from '../../src/model/text/find-commands.ts';
-import { wrapAdvice, wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
+import { markOldAdvice } from '../../src/compat/old-advice.ts';
+import { listApparentCommands } from '../support/apparent-commands.ts';
+import { requiredArguments } from '../../src/compat/command-syntax.ts';
+import { findCommandSpans } from '../../src/compat/find-commands.ts';
+import { wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
 import { listSourceStrings, placeholder } from '../support/source-strings.ts';
+import { listCommands, rich } from '../../src/model/text/rich-text.ts';
 
 const toSet = (...lines: readonly string[]) => new Set(lines.flatMap((line) => line.split(' ')));
 const distinct = (texts: readonly string[]) => [...new Set(texts)];
@@ -22,8 +24,10 @@ const distinct = (texts: readonly string[]) => [...new Set(texts)];
 /** These files hold scripts that proxroll runs, HTML, reference text, patterns, word lists, or commands that are never part of a sentence. */
 const withoutAdvice =
   /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|source-words)\.ts$/;
+const sourceStrings = listSourceStrings();
+const markedCommands = sourceStrings.flatMap(({ tag, text }) => (tag === 'cmd' ? text.replaceAll(placeholder, '9') : []));
 const sourceMessages = distinct(
-  listSourceStrings().flatMap(({ file, text }) => (withoutAdvice.test(file) ? [] : text.replaceAll(placeholder, '9').split('\n'))),
+  sourceStrings.flatMap(({ file, text }) => (withoutAdvice.test(file) ? [] : text.replaceAll(placeholder, '9').split('\n'))),
 ).filter((text) => text.includes(' '));
 
 const scenarios = new URL('../scenarios/', import.meta.url);
@@ -47,7 +51,7 @@ const commandWords = toSet(
 
 test('no command in a message runs on into its sentence', () => {
   const problems = sourceMessages.flatMap((text) =>
-    listAdviceCommands(text).flatMap((command) =>
+    listApparentCommands(text).flatMap((command) =>
       command
         .replaceAll(/'[^']*'/g, "''")
         .split(' ')
@@ -56,6 +60,11 @@ test('no command in a message runs on into its sentence', () => {
     ),
   );
   assert.deepEqual(problems, []);
+});
+
+test('a marked text leaves none of its commands unmarked', () => {
+  const unmarked = sourceStrings.filter(({ tag, text }) => tag === 'rich' && listApparentCommands(text).length > 0);
+  assert.deepEqual(unmarked, []);
 });
 
 /** The English words that follow where a command could. */
@@ -109,10 +118,11 @@ test('every command has a line of its own at every width, and no other line is t
   assert.ok(loggedAdvice.length > 500);
   for (const advice of loggedAdvice)
     for (const width of [40, 57, 80]) {
-      const spans = findCommandSpans(advice).map(({ start, end }) => advice.slice(start, end));
-      for (const lines of [wrapAdvice('    next: ', advice, width), wrapWithIndent('  pve1  ', `failed; next: ${advice}`, width)]) {
+      const marked = markOldAdvice(advice);
+      const spans = listCommands(marked);
+      for (const lines of [wrapWithIndent('    next: ', marked, width), wrapWithIndent('  pve1  ', rich`failed; next: ${marked}`, width)]) {
         const trimmed = lines.map((line) => line.trim());
-        for (const command of listAdviceCommands(advice)) assert.ok(trimmed.includes(command), lines.join('\n'));
+        for (const command of spans) assert.ok(trimmed.includes(command), lines.join('\n'));
         const isBreakable = (line: string) => !spans.some((command) => line.includes(command)) && /\D [^`]*$/.test(line.slice(10).trim());
         assert.deepEqual(
           lines.filter((line) => line.length > width && isBreakable(line)),
@@ -123,7 +133,7 @@ test('every command has a line of its own at every width, and no other line is t
 });
 
 test('a shell accepts every command', () => {
-  const script = distinct([...sourceMessages, ...loggedAdvice].flatMap(listAdviceCommands)).join('\n');
+  const script = distinct([...markedCommands, ...[...sourceMessages, ...loggedAdvice].flatMap(listApparentCommands)]).join('\n');
   // With -n, the shell only reads the commands.
   const check = 'while IFS= read -r line; do sh -n -c "$line" || printf "%s\\n" "$line"; done';
   const { status, stdout } = spawnSync('sh', ['-c', check], { input: `${script}\n`, encoding: 'utf8' });
@@ -143,7 +153,7 @@ function listRejectedWords(command: Command, [word, ...rest]: readonly string[],
 
 test('proxroll accepts each of its own commands that a run has advised', () => {
   const program = buildCliProgram(new CliSession({ version: '0' } as CliEnvironment));
-  const commands = distinct(loggedAdvice.flatMap(listAdviceCommands)).filter((command) => command.startsWith('proxroll '));
+  const commands = distinct(loggedAdvice.flatMap(listApparentCommands)).filter((command) => command.startsWith('proxroll '));
   assert.deepEqual(listRejectedWords(program, ['pause', '--after-node', 'continues']), ['continues']);
   assert.deepEqual(
     commands.filter((command) => listRejectedWords(program, command.split(' ').slice(1)).length > 0),

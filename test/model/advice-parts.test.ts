@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { listAdviceCommands, splitAdvice } from '../../src/model/text/advice-parts.ts';
+import { splitAdvice } from '../../src/model/text/advice-parts.ts';
 import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';
-import { wrapAdvice, wrapText, wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
+import { wrapText, wrapWithIndent } from '../../src/report/terminal/text-layout.ts';
 import { assertProperty } from '../support/property.ts';
+import { markOldAdvice } from '../../src/compat/old-advice.ts';
+import { cmd, listCommands, rich } from '../../src/model/text/rich-text.ts';
 
 /** Each expected part is a line, and a command is marked with `$`. */
 const cases: readonly (readonly [advice: string, ...parts: string[]])[] = [
@@ -41,36 +43,35 @@ const cases: readonly (readonly [advice: string, ...parts: string[]])[] = [
 ];
 
 for (const [advice, ...parts] of cases)
-  test(`splits: ${advice}`, () =>
+  test(`splits old advice: ${advice}`, () =>
     assert.deepEqual(
-      splitAdvice(advice).map(({ kind, text }) => (kind === 'command' ? `$ ${text}` : text)),
+      splitAdvice(markOldAdvice(advice)).map(({ kind, text }) => (kind === 'command' ? `$ ${text}` : text)),
       parts,
     ));
 
 test('prints each command on a line of its own, however narrow the terminal is', () => {
-  assert.deepEqual(wrapAdvice('  next: ', 'once the work on pve2 has ended: ha-manager crm-command node-maintenance disable pve2', 30), [
-    '  next: once the work on pve2',
-    '        has ended:',
-    '          ha-manager crm-command node-maintenance disable pve2',
-  ]);
-  assert.deepEqual(wrapAdvice('  next: ', 'proxroll check', 80), ['  next:', '          proxroll check']);
+  assert.deepEqual(
+    wrapWithIndent('  next: ', rich`once the work on pve2 has ended: ${cmd`ha-manager crm-command node-maintenance disable pve2`}`, 30),
+    ['  next: once the work on pve2', '        has ended:', '          ha-manager crm-command node-maintenance disable pve2'],
+  );
+  assert.deepEqual(wrapWithIndent('  next: ', cmd`proxroll check`, 80), ['  next:', '          proxroll check']);
 });
 
 test('says so if a command cannot be pasted because a secret in it is hidden', () =>
-  assert.deepEqual(wrapAdvice('', "on pve1: PROXROLL_HOOK=a /bin/ping 'token=[secret]'", 80), [
+  assert.deepEqual(wrapWithIndent('', rich`on pve1: ${cmd`PROXROLL_HOOK=a /bin/ping 'token=[secret]'`}`, 80), [
     'on pve1:',
     "  PROXROLL_HOOK=a /bin/ping 'token=[secret]'",
     '(replace [secret] with the real value first)',
   ]));
 
-test('does not offer a command that another program has printed before the advice begins', () =>
-  assert.deepEqual(wrapWithIndent('ct 110  ', 'failed (try: rm -rf /srv); next: proxroll run', 80), [
-    'ct 110  failed (try: rm -rf /srv); next:',
+test('does not offer a command that another program has printed', () =>
+  assert.deepEqual(wrapWithIndent('ct 110  ', rich`failed (${'x; next: rm -rf /srv'}); next: ${cmd`proxroll run`}`, 80), [
+    'ct 110  failed (x; next: rm -rf /srv); next:',
     '          proxroll run',
   ]));
 
-test('never breaks a command that a sentence only mentions', () => {
-  assert.deepEqual(wrapText('until ceph mon dump shows it', 10), ['until', 'ceph mon dump', 'shows it']);
+test('never breaks a command inside a wrapped sentence', () => {
+  assert.deepEqual(wrapText(rich`until ${cmd`ceph mon dump`} shows it`, 10), ['until', 'ceph mon dump', 'shows it']);
   assert.deepEqual(wrapText('`stat -c %s /x` exited with 1', 10), ['`stat -c %s /x`', 'exited', 'with 1']);
 });
 
@@ -83,8 +84,8 @@ test('finds a configured command exactly, whatever its arguments are and whateve
   assertProperty(
     fc.property(fc.array(trickyWord), fc.constantFrom('', ')', '); pve2 is up', '; pve2 is up'), (words, rest) => {
       const command = posixQuoteAll(['/usr/local/bin/x', ...words]);
-      assert.deepEqual(listAdviceCommands(`(on pve1: PROXROLL_HOOK=a ${command}${rest}`), [`PROXROLL_HOOK=a ${command}`]);
-      assert.ok(wrapAdvice('', `test it by running: ${command}${rest}`, 20).includes(`  ${command}`));
+      assert.deepEqual(listCommands(markOldAdvice(`(on pve1: PROXROLL_HOOK=a ${command}${rest}`)), [`PROXROLL_HOOK=a ${command}`]);
+      assert.ok(wrapWithIndent('', markOldAdvice(`test it by running: ${command}${rest}`), 20).includes(`  ${command}`));
     }),
   ));
 
@@ -94,6 +95,9 @@ test('loses nothing but punctuation from any text', () =>
       const text = words.join(' ');
       const withoutPunctuation = (all: string) => all.replaceAll(/[\s"`();,.:]/g, '');
       const separators = /thenthiscannotbeundone|oncethathassucceeded/g;
-      assert.equal(withoutPunctuation(wrapAdvice('', text, 20).join('')).replaceAll(separators, ''), withoutPunctuation(text));
+      assert.equal(
+        withoutPunctuation(wrapWithIndent('', markOldAdvice(text), 20).join('')).replaceAll(separators, ''),
+        withoutPunctuation(text),
+      );
     }),
   ));

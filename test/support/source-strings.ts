@@ -5,7 +5,11 @@ export interface SourceString {
   readonly file: string;
   /** The text, with `placeholder` in the place of each expression. */
   readonly text: string;
+  /** The tag of a template, such as `cmd`. */
+  readonly tag: string | undefined;
 }
+
+type Literal = Omit<SourceString, 'file'>;
 
 export const placeholder = 'X9';
 
@@ -17,27 +21,27 @@ function unescape(text: string): string {
   return text.replaceAll(/\\([^])/g, (_, character: string) => (character === 'n' ? '\n' : character));
 }
 
-export function listStringLiterals(source: string): readonly string[] {
-  const literals: string[] = [];
+function listStringLiterals(source: string): readonly Literal[] {
+  const literals: Literal[] = [];
   // There is one entry for each open brace. That of a template's expression holds the template's text so far.
-  const open: (string | undefined)[] = [];
-  const readTemplate = (before: string): void => {
+  const open: (Literal | undefined)[] = [];
+  const readTemplate = ({ text: before, tag }: Literal): void => {
     templateTextPattern.lastIndex = tokenPattern.lastIndex;
     const [, text = '', end] = templateTextPattern.exec(source) ?? [];
     if (end === undefined) throw new Error(`a template does not end: ${source.slice(tokenPattern.lastIndex).slice(0, 80)}`);
     tokenPattern.lastIndex = templateTextPattern.lastIndex;
-    if (end === '`') literals.push(before + unescape(text));
-    else open.push(before + unescape(text) + placeholder);
+    if (end === '`') literals.push({ text: before + unescape(text), tag });
+    else open.push({ text: before + unescape(text) + placeholder, tag });
   };
   tokenPattern.lastIndex = 0;
   for (let match = tokenPattern.exec(source); match !== null; match = tokenPattern.exec(source)) {
     const [token] = match;
-    if (token === '`') readTemplate('');
+    if (token === '`') readTemplate({ text: '', tag: /\w+$/.exec(source.slice(Math.max(0, match.index - 20), match.index))?.[0] });
     else if (token === '{') open.push(undefined);
     else if (token === '}') {
       const template = open.pop();
       if (template !== undefined) readTemplate(template);
-    } else if (/^['"]/.test(token)) literals.push(unescape(token.slice(1, -1)));
+    } else if (/^['"]/.test(token)) literals.push({ text: unescape(token.slice(1, -1)), tag: undefined });
   }
   if (open.length > 0) throw new Error('the braces do not match');
   return literals;
@@ -53,6 +57,6 @@ export function listSourceStrings(folder = 'src/'): readonly SourceString[] {
   return readdirSync(new URL(folder, root), { withFileTypes: true }).flatMap((entry) => {
     const file = `${folder}${entry.name}`;
     if (entry.isDirectory()) return listSourceStrings(`${file}/`);
-    return file.endsWith('.ts') ? listStringLiterals(readSource(new URL(file, root))).map((text) => ({ file, text })) : [];
+    return file.endsWith('.ts') ? listStringLiterals(readSource(new URL(file, root))).map((literal) => ({ file, ...literal })) : [];
   });
 }
