@@ -40,6 +40,7 @@ export const decisionsGroup: AreaGroup = {
     'src/stages/os-patching/retention/surplus-copies.ts',
     'src/model/packages/library-renames.ts',
     'src/model/plan/legacy-node-plans.ts',
+    'src/model/plan/machine-steps.ts',
     'src/model/plan/plan-facts.ts',
     'src/model/plan/step-disruption.ts',
     'src/model/secrets/public-form.ts',

@@ -12,7 +12,7 @@ export interface InstallationRefusal {
 /** The sandbox of at least one unit hides these folders, or they are emptied at boot. */
 const hiddenFolders = ['/home', '/root', '/run', '/tmp', '/var/tmp', '/dev', '/var/lib/proxroll', '/etc/proxroll'];
 
-const reinstallProgram = rich`as root, install proxroll with: ${cmd`npm install -g --prefix /usr/local SOURCE`} (its git URL or tarball), then run: /usr/local/bin/proxroll service install`;
+const reinstallProgram = rich`as root, install proxroll with: ${cmd`npm install -g --prefix /usr/local SOURCE`} (its git URL or tarball), then run: ${cmd`/usr/local/bin/proxroll service install`}`;
 
 /** Returns why the service must not be installed, or `undefined` if it may be. */
 export function findServiceInstallRefusal(facts: InstallationFacts): InstallationRefusal | undefined {
@@ -28,7 +28,7 @@ export function findServiceInstallRefusal(facts: InstallationFacts): Installatio
       evidence: '',
       advice: rich`run this command on a Proxmox VE node; to try proxroll on this machine: ${cmd`proxroll demo`}`,
     };
-  const useSystemNodeJs = rich`install Debian's Node.js with: ${cmd`apt install nodejs`}, then run: /usr/bin/node ${posixQuote(facts.program.path)} service install`;
+  const useSystemNodeJs = rich`install Debian's Node.js with: ${cmd`apt install nodejs`}, then run: ${cmd`/usr/bin/node ${posixQuote(facts.program.path)} service install`}`;
   return findLocationRefusal('proxroll', facts.program, reinstallProgram) ?? findLocationRefusal('Node.js', facts.nodeJs, useSystemNodeJs);
 }
 

@@ -20,7 +20,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { formatList, formatShortList, pluralize } from '../../model/text/format.ts';
 import { listCephRedundancyProblems, type CephProblem, type CephWork } from './ceph-redundancy.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
-import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, joinText, listDistinctTexts, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface CephJudgementRequest {
   readonly ceph: QueryResult<CephFacts>;
@@ -292,7 +292,7 @@ function listFlagProblems(ceph: PresentCephFacts, request: CephJudgementRequest)
     ({ flag, isAccepted }) => harmlessCephFlags.includes(flag) || (isAccepted && !failoverBlockingFlags.includes(flag)),
   );
   const report = (flags: readonly SetFlag[], headline: string, advice: string, endangers: readonly CephWork[]) => {
-    const commands = [...new Set(flags.map(({ unsetCommand }) => unsetCommand))];
+    const commands = listDistinctTexts(flags.map(({ unsetCommand }) => unsetCommand));
     return reportIfAny(
       flags.map(({ label }) => label),
       { headline, advice: rich`${advice}: ${joinText(commands, '; ')}`, endangers },
@@ -328,7 +328,7 @@ function listForeignFlags(
       .map((flag) => ({
         flag,
         label: `${flag} on ${target}`,
-        unsetCommand: `ceph osd unset-group ${posixQuote(flag)} ${posixQuote(target)}`,
+        unsetCommand: cmd`ceph osd unset-group ${posixQuote(flag)} ${posixQuote(target)}`,
         isAccepted: acceptedCodes.includes('OSD_FLAGS'),
       })),
   );

@@ -154,7 +154,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${getHeaderPackage(next)} is not installed`;
     const install = cmd`apt install ${posixQuoteAll([...getSeriesHeaderPackage(next), getHeaderPackage(next)])}`;
     const build = cmd`dkms install --force ${posixQuote(`${name}/${version}`)} -k ${posixQuote(next)} && update-initramfs -u -k ${posixQuote(next)}`;
-    const fix = isKernelPending ? install : hasHeaders ? build : rich`${install} && ${build}`;
+    const fix = isKernelPending ? install : hasHeaders ? build : cmd`${install} && ${build}`;
     // A next kernel that is installed but not the default was selected for a one-time trial boot. Resuming the run would select that kernel
     // again, so the user must cancel the run before pinning the old one.
     const cancel = isKernelPending || next === expected ? '' : rich`${cmd`proxroll cancel`}, then `;

@@ -5,6 +5,7 @@
 import type { ThinPoolUsage } from '../../model/storage/thin-pool.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { mib } from '../../model/text/format.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Running guests use this much up within moments, so a pool with less counts as full. */
@@ -77,7 +78,10 @@ function describeFault(
       if (health !== '' && health !== 'out_of_data')
         return { why: `LVM reports ${subject} as ${health}`, remedy: rich`repair the pool on ${node}; see ${cmd`man lvmthin`}` };
       if (metadataPercent >= fullMetadataPercent)
-        return { why: `the metadata of ${subject} is full`, remedy: rich`on ${node}: ${cmd`lvextend --poolmetadatasize +1G ${name}`}` };
+        return {
+          why: `the metadata of ${subject} is full`,
+          remedy: rich`on ${node}: ${cmd`lvextend --poolmetadatasize +1G ${posixQuote(name)}`}`,
+        };
       if (health === '' && freeBytes >= minFreeBytes) return undefined;
       return { ...full, remedy: rich`${full.remedy}; to free the blocks of a container's deleted files: ${cmd`pct fstrim VMID`}` };
     }

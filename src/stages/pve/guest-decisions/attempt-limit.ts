@@ -22,7 +22,7 @@ function giveUpInstead(action: GuestAction, situation: Situation): readonly Gues
   const { vmid, kind, node } = action.guest;
   const { failures } = getAttempts(situation, vmid);
   if (failures.length < maxPhases * situation.config.attempts.guest + spareAttempts || isLost(situation, vmid)) return undefined;
-  const remedy = rich`fix the cause, then on ${node}: ${cmd`${getGuestCliTool(kind)} start ${vmid}${formatLogHint(situation, vmid)}`}`;
+  const remedy = rich`fix the cause, then on ${node}: ${cmd`${getGuestCliTool(kind)} start ${vmid}`}${formatLogHint(situation, vmid)}`;
   return reportLostGuest(situation, vmid, {
     headline: `${formatGuestTitle(action.guest)} may be down on ${node}, because ${failures.length} attempts to move or start it have failed`,
     evidence: [...new Set(failures.map(({ to, why }) => `${to}: ${why}`))].slice(-3).join('; '),

@@ -188,7 +188,8 @@ function handleGuestDown(
     log === undefined
       ? formatLogHint(situation, vmid)
       : `; see ${formatRunFileLocation(situation.run, getGuestLogName(vmid, move.attempt))}`;
-  const remedy = rich`on ${node}: ${unlock}${getGuestCliTool(kind)} ${status.kind === 'stopped' ? 'start' : 'resume'} ${vmid}${logHint}`;
+  const start = cmd`${getGuestCliTool(kind)} ${status.kind === 'stopped' ? 'start' : 'resume'} ${vmid}`;
+  const remedy = rich`on ${node}: ${unlock}${start}${logHint}`;
   const state = `${status.kind === 'odd' ? status.word : status.kind}${lock === undefined ? '' : `, locked (${lock})`}`;
   return once(situation, getOperationKey(vmid), () => [
     ...saveLog(move, log),

@@ -40,10 +40,10 @@ export function describeHaReleaseRisk(
     evidence: `${formatTruncatedList(reasons)}; the HA manager does not check releases when it picks a node`,
     advice: joinText(
       [
-        rich`suspend HA for ${them} until ${node} is back, so that proxroll picks the target (${formatHaIgnoreCommands(atRisk.map(({ guest }) => guest))}), `,
+        rich`suspend HA for ${them} until ${node} is back, so that proxroll picks the target (${formatHaIgnoreCommands(atRisk.map(({ guest }) => guest))})`,
         `or restrict ${them} to the upgraded nodes with an HA group, or give ${them} the shutdown policy`,
       ],
-      '',
+      ', ',
     ),
     ...(titles.length === 1 ? {} : { guests: titles }),
   };

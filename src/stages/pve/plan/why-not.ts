@@ -18,7 +18,7 @@ import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/p
 import { searchMovesForNodePlans } from './guest-moves.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { orderNodesByVersions } from './version-order.ts';
-import type { RichText } from '../../../model/text/rich-text.ts';
+import { joinText, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
@@ -137,7 +137,7 @@ function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, c
   return {
     subject: finding.subject,
     why: `${finding.headline}${evidence}`,
-    remedy: fixes.length === 0 ? finding.advice : fixes.join(', or '),
+    remedy: fixes.length === 0 ? finding.advice : joinText(fixes, ', or '),
   };
 }
 

@@ -117,5 +117,5 @@ export function applyAcceptance(finding: Finding, acceptedIds: readonly string[]
   const id = getAcceptanceId(finding);
   if (id === undefined) return finding;
   if (acceptedIds.includes(id)) return { ...finding, id, severity: 'warning', advice: rich`accepted; otherwise: ${finding.advice}` };
-  return { ...finding, id, advice: rich`${finding.advice}; or accept this finding: add --accept ${id} to ${checkCommand}` };
+  return { ...finding, id, advice: rich`${finding.advice}; or accept this finding: add --accept ${id} to ${String(checkCommand)}` };
 }

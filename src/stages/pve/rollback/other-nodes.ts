@@ -24,7 +24,9 @@ export async function warnOfNodesWithBadVersion(context: RunContext): Promise<vo
   const others = (await context.refreshClusterState()).nodes.filter(({ name }) => name !== rollback.node);
   const warnings = await Promise.all(others.map((node) => inspectNode(node, rollback, context)));
   for (const warning of warnings.flat()) {
-    const isKnown = context.state().warnings.some(({ subject, advice }) => subject === warning.subject && advice === warning.advice);
+    const isKnown = context
+      .state()
+      .warnings.some(({ subject, advice }) => subject === warning.subject && String(advice) === String(warning.advice));
     if (!isKnown) await context.record({ type: 'warned', ...warning });
   }
 }

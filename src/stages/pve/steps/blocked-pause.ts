@@ -2,7 +2,7 @@
 import { listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
-import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { cmd, joinText, listDistinctTexts, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 const thenResume = rich`; then: ${cmd`proxroll resume`}`;
 
@@ -50,6 +50,6 @@ export function getAdviceWhileWaiting(pause: PauseError): RichText {
   return pause instanceof ChecksBlockedError ? joinAdvice(pause.blockers) : pause.reason.advice;
 }
 
-function joinAdvice(findings: readonly Finding[]): RichText {
-  return joinText([...new Set(findings.map(({ advice }) => advice))], '; ');
+export function joinAdvice(findings: readonly Finding[]): RichText {
+  return joinText(listDistinctTexts(findings.map(({ advice }) => advice)), '; ');
 }

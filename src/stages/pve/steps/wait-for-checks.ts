@@ -38,8 +38,8 @@ import {
 } from './verify/patched-nodes.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
-import { createBlockedPause, getAdviceWhileWaiting } from './blocked-pause.ts';
-import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
+import { createBlockedPause, getAdviceWhileWaiting, joinAdvice } from './blocked-pause.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -103,7 +103,7 @@ export function waitForChecksToPass(
     wasSlow = isSlow;
     const shown = hideFollowOnFindings(blocking, cluster, context.runtime.config);
     const headline = shown.map((finding) => finding.headline).join('; ');
-    const advice = joinText([...new Set(shown.map(({ advice }) => advice))], '; ');
+    const advice = joinAdvice(shown);
     return {
       waitingFor: `this problem to clear: ${headline}`,
       advice,

@@ -169,7 +169,7 @@ function compareCorosyncConfigs(
   version: number | undefined,
 ): PreflightCheckFindings {
   const { cluster: clusterFile, local: localFile } = config;
-  const diffCommand = `on ${node}: diff ${clusterConfigPath} ${localConfigPath}`;
+  const diffCommand = rich`on ${node}: ${cmd`diff ${clusterConfigPath} ${localConfigPath}`}`;
   if (clusterFile !== undefined && version !== undefined && clusterFile.version !== version)
     return {
       severity: 'blocker',

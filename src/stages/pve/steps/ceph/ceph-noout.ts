@@ -167,7 +167,7 @@ function buildUnsafeOsdsPause(code: PauseCode, node: string, why: string): Pause
   return new PauseError(code, {
     headline: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
     evidence: why,
-    advice: rich`wait until ceph -s shows all placement groups as active+clean; if it already does, check with "${cmd`ceph osd pool ls detail`}" that every pool\'s size is greater than its min_size; then: ${cmd`proxroll resume`}`,
+    advice: rich`wait until ceph -s shows all placement groups as active+clean; if it already does, check with "${cmd`ceph osd pool ls detail`}" that every pool's size is greater than its min_size; then: ${cmd`proxroll resume`}`,
   });
 }
 

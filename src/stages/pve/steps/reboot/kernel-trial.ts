@@ -144,7 +144,7 @@ function buildUnverifiedKernelPause(change: KernelTrialChange, running: string):
     running === kernel
       ? [
           `${kernel} is running, but the node has not passed its health checks`,
-          `to make ${kernel} the default: ${formatRevertCommand(change)}`,
+          rich`to make ${kernel} the default: ${formatRevertCommand(change)}`,
         ]
       : [
           `${running} is running: either ${kernel} failed to boot or the node lost power afterwards`,

@@ -15,7 +15,7 @@ import { suggestHoldingBackReboots } from '../held-reboots.ts';
 import { getGuestPlacementForDrain } from '../placement.ts';
 import { describeGuestPolicyFix, suggestGuestPolicyFixes, withGuestPolicy } from '../policy-fixes.ts';
 import { listManualChanges, type ManualChange, type MigrationFacts } from './manual-changes.ts';
-import { joinText, rich, type RichText } from '../../../../../model/text/rich-text.ts';
+import { joinText, listDistinctTexts, rich, type RichText } from '../../../../../model/text/rich-text.ts';
 
 interface GuestChanges {
   readonly guest: GuestFacts;
@@ -162,9 +162,9 @@ function describeActions(needed: readonly GuestChanges[]): readonly RichText[] {
   const all = needed
     .flatMap(({ guest, changes }) => changes.map((change) => ({ guest, ...change })))
     .sort((a, b) => getRank(a) - getRank(b));
-  return [...new Set(all.map(({ action }) => action))].map((action) => {
-    const same = all.filter((change) => change.action === action);
-    const commands = [...new Set(same.flatMap((change) => change.commands ?? []))];
+  return listDistinctTexts(all.map(({ action }) => action)).map((action) => {
+    const same = all.filter((change) => String(change.action) === String(action));
+    const commands = listDistinctTexts(same.flatMap((change) => change.commands ?? []));
     if (commands.length > 0) return rich`${action} (${joinText(commands, '; ')})`;
     return same.length === needed.length ? action : rich`for ${formatList(same.map(({ guest }) => formatGuestTitle(guest)))}, ${action}`;
   });
