@@ -4,6 +4,7 @@ import { Exit, exitCodeExplanations } from '../src/cli/errors/exit-codes.ts';
 import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import type { ProblemCodeExplanation } from '../src/model/run/finding.ts';
 import type { PauseCode } from '../src/model/run/pause.ts';
+import { toTextParts, type RichText } from '../src/model/text/rich-text.ts';
 import { markup, type SafeHtml } from '../src/report/html/markup.ts';
 import { reportStylesheet } from '../src/report/html/stylesheet.ts';
 import { pveCheckExplanations } from '../src/stages/pve/checks/explained.ts';
@@ -75,7 +76,7 @@ ${others(pauseExplanations).join('\n')}
 ${Object.entries(Exit)
   .map(([name, code]) => {
     const { means, fix, more = '' } = exitCodeExplanations[name as keyof typeof Exit];
-    return `| \`${code}\` ${name} | ${[means, more].join(' ').trim()} | ${fix} |`;
+    return `| \`${code}\` ${name} | ${[means, more].join(' ').trim()} | ${toMarkdown(fix)} |`;
   })
   .join('\n')}
 
@@ -95,7 +96,7 @@ export async function renderProblemsHtml(): Promise<string> {
     markup`<section id="${code}">
 <h2><code>${code}</code>${/^\d$/.test(code) ? ' (exit code)' : ''}</h2>
 <p>${renderInlineCode(means)}</p>
-${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(String(fix))}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
+${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(toMarkdown(fix))}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
 `;
   return markup`<!doctype html>
 <html lang="en">
@@ -116,13 +117,21 @@ ${[...getProblemExplanationsByCode()].map(entry)}</main>
 `.source;
 }
 
+/** Puts backticks around each command. Commands that only a semicolon separates share one pair. */
+function toMarkdown(advice: RichText): string {
+  return toTextParts(advice)
+    .map(({ kind, text }) => (kind === 'command' ? `\`${text}\`` : text))
+    .join('')
+    .replaceAll('`; `', '; ');
+}
+
 function renderInlineCode(text: string): SafeHtml {
   return { source: markup`${text}`.source.replaceAll(/`([^`]*)`/g, '<code>$1</code>') };
 }
 
 function renderSection(name: string, { means, fix, more }: ProblemCodeExplanation): string {
   return (
-    [`### \`${name}\``, means, ...(fix === '' ? [] : [`**Fix:** ${fix}`]), ...(more === undefined ? [] : [more]), '']
+    [`### \`${name}\``, means, ...(fix === '' ? [] : [`**Fix:** ${toMarkdown(fix)}`]), ...(more === undefined ? [] : [more]), '']
       .join('\n\n')
       .trimEnd() + '\n'
   );

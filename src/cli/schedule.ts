@@ -26,6 +26,7 @@ import { hasNamedSchedules, listSchedules } from '../config/schedules.ts';
 import { findNextStartMs } from '../model/time/schedule-times.ts';
 import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { formatNextRunNote } from '../report/status/schedules.ts';
+import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 
 export interface NextScheduledRun {
   /** When the timer fires next. It is missing if the timer is off or could not be read. */
@@ -33,7 +34,7 @@ export interface NextScheduledRun {
   /** True if the timer is on, but has no next start. */
   readonly neverFires?: true;
   /** Sentences that say when the next run starts, and anything that keeps the timer from following the configuration. */
-  readonly notes: readonly string[];
+  readonly notes: readonly RichText[];
 }
 
 /** Returns `undefined` if the timer does not apply, because this machine has no systemd or another configuration file is in use. */
@@ -63,7 +64,7 @@ export async function describeNextScheduledRun(
   if (!timer.known) return { notes: [`The next scheduled run is unknown: ${timer.why}`] };
   const config = await session.config();
   const { isActive, nextStartMs, hasIntervals } = timer.value;
-  if (!isActive) return { notes: [`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
+  if (!isActive) return { notes: [rich`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
   if (nextStartMs === undefined)
     return { notes: [formatNextStart(undefined, config), ...issues], ...(hasIntervals ? {} : { neverFires: true }) };
@@ -74,7 +75,7 @@ export async function describeNextScheduledRun(
 }
 
 /** With `--schedule`, the other schedules are left out. */
-function listNextStarts({ globals, environment }: CliSession, config: Config, statuses: readonly ScheduleStatus[]): readonly string[] {
+function listNextStarts({ globals, environment }: CliSession, config: Config, statuses: readonly ScheduleStatus[]): readonly RichText[] {
   return listSchedules(config)
     .filter(({ name }) => name === (globals.schedule ?? name))
     .map(({ name, times, config: own }) => {
@@ -84,8 +85,9 @@ function listNextStarts({ globals, environment }: CliSession, config: Config, st
     });
 }
 
-function formatNextStart(startsMs: number | undefined, config: Config, status?: ScheduleStatus, label = 'Next scheduled run'): string {
-  if (startsMs === undefined) return 'The timer is on, but systemd reports no next start. For details: systemctl status proxroll.timer';
+function formatNextStart(startsMs: number | undefined, config: Config, status?: ScheduleStatus, label = 'Next scheduled run'): RichText {
+  if (startsMs === undefined)
+    return rich`The timer is on, but systemd reports no next start. For details: ${cmd`systemctl status proxroll.timer`}`;
   const next = `${label}: ${formatWeekdayDateTime(startsMs)}${formatNextRunNote(status ?? {})}`;
   return getConfiguredWindowStatus(config, startsMs).kind === 'closed'
     ? `${next}. That run will not start, because no maintenance window is open then.`

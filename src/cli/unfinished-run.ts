@@ -170,7 +170,7 @@ export function assertNoOtherNodeIsDrained(state: RunState | undefined, undrain:
   throw new CommandRefusedError(`${headline}, so the run was not resumed`, evidence, advice, Exit.paused);
 }
 
-/** A journal stores the advice of a pause only as text. Earlier releases called the command `abandon`. */
+/** Earlier releases called the command `abandon`. */
 function mentionsCancelCommand(storedAdvice: RichText): boolean {
   return listCommands(storedAdvice).some((command) => /^proxroll (cancel|abandon)/.test(command));
 }

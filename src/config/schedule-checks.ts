@@ -11,6 +11,7 @@ import type { Config } from './schema.ts';
 import { createWallClock } from '../model/time/time-zone.ts';
 import { listStartsMs } from '../model/time/schedule-times.ts';
 import { packagedTime } from './schedules.ts';
+import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 
 export type ScheduleConfig = Pick<Config, 'schedule' | 'windows' | 'time_zone'> & Partial<Pick<Config, 'schedules'>>;
 
@@ -18,16 +19,16 @@ export interface ScheduleIssue {
   /** An `error` means that runs do not start when the administrator expects them to. */
   readonly severity: 'error' | 'note';
   readonly key: 'schedule' | 'schedules' | `schedules.${string}` | 'windows' | 'time_zone';
-  readonly headline: string;
+  readonly headline: RichText;
 }
 
 /** The schedule in the packaged `proxroll.timer`. */
 export const packagedCalendar = 'Sun *-*-* 04:00:00';
 
-export const enableTimerCommand = 'systemctl enable --now proxroll.timer';
+export const enableTimerCommand = cmd`systemctl enable --now proxroll.timer`;
 
 /** The timer is stopped for the change, because a running timer may fire at once when its times change. */
-const revertTimerCommand = 'systemctl stop proxroll.timer; systemctl revert proxroll.timer; systemctl start proxroll.timer';
+const revertTimerCommand = rich`${cmd`systemctl stop proxroll.timer`}; ${cmd`systemctl revert proxroll.timer`}; ${cmd`systemctl start proxroll.timer`}`;
 
 /** Lists the times of all schedules, because one timer fires for them all. The list is empty if the packaged time applies. */
 export function listConfiguredTimes({ schedule, schedules = {} }: ScheduleConfig): readonly string[] {
@@ -62,16 +63,16 @@ export function findTimerIssues(config: ScheduleConfig, timer: TimerState): read
   if (hasTimes && isTimerOverridden(timer))
     issues.push({
       severity: 'error',
-      headline: `the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
+      headline: rich`the timer does not follow the schedule, because ${timer.overrides.join(', ') || 'an edit of proxroll.timer'} overrides it (${formatTimerTriggers(timer)}); remove the schedule, or remove the override: ${revertTimerCommand}`,
     });
   // An inactive timer is not reported as out of date, because it receives the configured schedule when it is started.
   if (timer.isActive && !isScheduleApplied(config, timer))
     issues.push({
       severity: 'note',
-      headline: 'the configured schedule has not been applied to proxroll.timer yet; to update it: proxroll config apply',
+      headline: rich`the configured schedule has not been applied to proxroll.timer yet; to update it: ${cmd`proxroll config apply`}`,
     });
   if (!timer.isActive && hasTimes)
-    issues.push({ severity: 'note', headline: `the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
+    issues.push({ severity: 'note', headline: rich`the timer is off, so no run is scheduled; to turn it on: ${enableTimerCommand}` });
   return issues.map((issue) => ({ ...issue, key: hasTimes && config.schedule.length === 0 ? 'schedules' : 'schedule' }));
 }
 

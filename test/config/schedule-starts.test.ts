@@ -9,7 +9,7 @@ import { parseSchedule, toCalendarExpressions } from '../../src/model/time/sched
 
 const parseStart = (text: string) => parseSchedule([text])[0] ?? assert.fail(`${text} is not a schedule`);
 const listHeadlines = (...args: Parameters<typeof findScheduledStartIssues>) =>
-  findScheduledStartIssues(...args).map(({ headline }) => headline);
+  findScheduledStartIssues(...args).map(({ headline }) => String(headline));
 
 const schedules = [
   ['last sunday 02:30', 'Europe/Berlin', ['2027-03-28 02:30']],

@@ -124,7 +124,7 @@ export async function approveSavedPlan(
     throw new CommandRefusedError(
       `nothing was approved: plan ${digest} covers ${describeTargets(plan.targets)}`,
       'scheduled runs need no approval, so the next one patches everything',
-      `set timer: approved-plans in the configuration, or run the plan yourself: ${formatProxrollCommand('run', { nodes: [], targets: plan.targets.requested, plan: digest })}`,
+      rich`set timer: approved-plans in the configuration, or run the plan yourself: ${formatProxrollCommand('run', { nodes: [], targets: plan.targets.requested, plan: digest })}`,
     );
   await actions.approve(digest, reason, schedule.name);
   return plan;

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import { pauseExplanations } from '../../report/status/pause-explanations.ts';
-import { wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
+import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
 import { releaseCheckExplanations } from '../../stages/pve/release-upgrade/explanations.ts';
 import { Exit, exitCodeExplanations } from '../errors/exit-codes.ts';
@@ -18,10 +18,9 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     .action((code: string | undefined) => {
       const all = getProblemExplanationsByCode();
       const { width } = session.textOptions();
-      const stripBackticks = (text: RichText) => replaceInText(text, (words) => words.replaceAll('`', ''));
       const column = Math.max(...[...all.keys()].map(({ length }) => length)) + 2;
       if (code === undefined) {
-        for (const [name, { means }] of all) session.print(wrapWithIndent(name.padEnd(column), stripBackticks(means), width).join('\n'));
+        for (const [name, { means }] of all) session.print(wrapExplanation(name.padEnd(column), means, width).join('\n'));
         return;
       }
       const found = all.get(code);
@@ -35,9 +34,9 @@ export function addExplainCommand(program: Command, session: CliSession): void {
       }
       const { means, fix, more = '' } = found;
       const parts = [
-        wrapText(stripBackticks(means), width),
-        fix === '' ? [] : wrapWithIndent('fix: ', stripBackticks(fix), width),
-        wrapText(stripBackticks(more), width),
+        wrapExplanation('', means, width),
+        fix === '' ? [] : wrapExplanation('fix: ', fix, width),
+        wrapExplanation('', more, width),
       ];
       session.print(
         parts
@@ -46,6 +45,15 @@ export function addExplainCommand(program: Command, session: CliSession): void {
           .join('\n\n'),
       );
     });
+}
+
+/** Leaves out the backticks. A line may break inside a setting or an option, but not inside a command that a sentence mentions. */
+function wrapExplanation(prefix: string, text: RichText, width: number): readonly string[] {
+  const noBreakSpace = '\u00a0';
+  const unquoted = replaceInText(text, (words) =>
+    words.replaceAll(/`([^`]*)`/g, (_, quoted: string) => (/^-|: /.test(quoted) ? quoted : quoted.replaceAll(' ', noBreakSpace))),
+  );
+  return wrapWithIndent(prefix, unquoted, width).map((line) => line.replaceAll(noBreakSpace, ' '));
 }
 
 /** Maps each code that `proxroll explain` accepts to its explanation: first the check codes, then the pause codes, then the exit codes. */

@@ -50,7 +50,7 @@ async function rollBack(
       'give one name, without a version or pattern',
     );
   const request = { node, ...omitUndefined({ package: name }) };
-  const confirmedCommand = rich`${formatRollbackCommand(request)} --yes`;
+  const confirmedCommand = cmd`${formatRollbackCommand(request)} --yes`;
   if (!yes && !dryRun && (json || !session.environment.interactive))
     throw new CommandRefusedError(
       `not started: ${json ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,

@@ -131,7 +131,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
       '',
       (session.globals.targets ?? session.globals.schedule) === undefined
         ? rich`to start the run without confirmation, use ${cmd`proxroll run --yes`} or ${cmd`systemctl start proxroll`}`
-        : `to start the run without confirmation: ${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`,
+        : rich`to start the run without confirmation: ${cmd`${formatProxrollCommand('run', session.buildRunRequest(node))} --yes`}`,
     );
   }
   const actions = await session.connect();

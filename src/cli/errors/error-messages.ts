@@ -115,20 +115,20 @@ function formatConfigOption(problems: readonly ConfigProblem[]): string {
   return file === defaultConfigFile ? '' : `-c ${posixQuote(file)} `;
 }
 
-const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: string, next: string]>> = {
+const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: string, next: RichText]>> = {
   unreachable: ['cannot be reached over ssh', 'check that it is up, and that no firewall blocks its ssh port (ssh_port for a node)'],
   'host-key': [
     'presents an ssh host key that the cluster does not know',
-    'if the node was reinstalled, run pvecm updatecerts on it; otherwise find out which machine answers at its address',
+    rich`if the node was reinstalled, run ${cmd`pvecm updatecerts`} on it; otherwise find out which machine answers at its address`,
   ],
-  login: ['rejected the ssh login', 'check ssh_user and ssh_keys: proxroll config show --all'],
+  login: ['rejected the ssh login', rich`check ssh_user and ssh_keys: ${cmd`proxroll config show --all`}`],
   'no-answer': ['stopped answering', 'the command may still be running there; check the node before you do anything else'],
   'dry-run': ['was not changed', 'run without --dry-run to make the change'],
 };
 
 const sudoRefusalMessage = [
   'lacks the sudo rule for its ssh user',
-  'let that user run every command without a password; for a node, install the rule that this command prints: proxroll config sudoers',
+  rich`let that user run every command without a password; for a node, install the rule that this command prints: ${cmd`proxroll config sudoers`}`,
 ] as const;
 
 function explainShellFailure(error: ShellError): ErrorExplanation {

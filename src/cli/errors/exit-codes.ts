@@ -22,7 +22,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   },
   bug: {
     means: 'proxroll hit an internal error, or its process died during a run (killed, out of memory).',
-    fix: rich`Find the cause with \`${cmd`journalctl -u proxroll`}\`, then continue the run with \`${cmd`proxroll resume`}\`. Please report the bug, and include the output of the command with \`--debug\`.`,
+    fix: rich`Find the cause with ${cmd`journalctl -u proxroll`}, then continue the run with ${cmd`proxroll resume`}. Please report the bug, and include the output of the command with \`--debug\`.`,
   },
   usage: {
     means: 'The command line or the configuration is wrong, this is not a Proxmox VE node, or you are not root. Nothing was changed.',
@@ -41,7 +41,7 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, ProblemCod
   },
   busy: {
     means: 'Another run is in progress, on this node or another one. Nothing was changed.',
-    fix: rich`Wait for the other run to end. To watch it, run \`${cmd`proxroll status --follow`}\` on the node named in the message.`,
+    fix: rich`Wait for the other run to end. To watch it, run ${cmd`proxroll status --follow`} on the node named in the message.`,
     more: '`drain` and `undrain` also exit with this code if you stop watching with Ctrl-C. Their run goes on changing the cluster.',
   },
   incomplete: {

@@ -7,7 +7,7 @@ import { InvalidConfigError } from '../errors/errors.ts';
 import { Exit, type ExitCode } from '../errors/exit-codes.ts';
 import { advice, named, number, object, oneOf, optional, renderJson, text } from './json-type.ts';
 import { configProblems } from './setup.ts';
-import type { RichText } from '../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface JsonError {
   readonly code: ErrorCode;
@@ -62,7 +62,7 @@ export function describeUsageError({ code, message }: CommanderError, command: s
     message:
       code === 'commander.help' ? `${command} needs a subcommand` : message.replace(/^(error|proxroll): /, '').replaceAll(/\s*\n\s*/g, ' '),
     evidence: '',
-    advice: `see the usage: ${command} --help`,
+    advice: rich`see the usage: ${cmd`${command} --help`}`,
     exitCode: Exit.usage,
   };
 }
@@ -73,7 +73,7 @@ function describeExitCode(exitCode: ExitCode): JsonError {
     code,
     message: `the command ended with exit code ${exitCode} (${code})`,
     evidence: '',
-    advice: `the other fields of this output say why; for the meaning of the exit code: proxroll explain ${exitCode}`,
+    advice: rich`the other fields of this output say why; for the meaning of the exit code: ${cmd`proxroll explain ${exitCode}`}`,
     exitCode,
   };
 }

@@ -13,6 +13,7 @@ import { Exit } from '../errors/exit-codes.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { describeNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
 import { wrapText } from '../../report/terminal/text-layout.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /**
  * Formats the notice that is shown while package lists are refreshed. The refresh can be slow, and the command would otherwise seem to
@@ -52,13 +53,13 @@ export async function buildPlanChangedError(
 ): Promise<CommandRefusedError> {
   const reviewHint = isShown
     ? 'the current plan is shown above; to run it'
-    : `review the current plan: ${formatProxrollCommand('plan', request)}; then`;
+    : rich`review the current plan: ${formatProxrollCommand('plan', request)}; then`;
   return new CommandRefusedError(
     `plan ${approved} is out of date, so nothing was started`,
     await actions.describePlanDifference(approved, plan),
     isEmptyPlan(plan)
       ? 'there is nothing left to do'
-      : `${reviewHint}: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
+      : rich`${reviewHint}: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
     Exit.blocked,
   );
 }

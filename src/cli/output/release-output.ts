@@ -7,6 +7,7 @@ import type { NodeReleasePlan, ReleaseAssessment } from '../../stages/pve/releas
 import { newRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
 import { interruptedUpgradeRepair } from '../../stages/pve/release-upgrade/steps.ts';
 import type { GuestReleaseAssessment } from '../../stages/guests/release-upgrade/assess.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 
 const product = `Proxmox VE ${newRelease.pveMajor}`;
 
@@ -23,7 +24,7 @@ const phaseDescriptions: Readonly<Record<NodeReleasePlan['phase'], string>> = {
 
 export function formatReleaseAssessment({ blocked, findings, sequence }: ReleaseAssessment, options: TextOutputOptions): string {
   if (sequence.length === 0) return `All nodes run ${product}. There is nothing left to upgrade.`;
-  const paragraph = (text: string) => wrapText(text, options.width).join('\n');
+  const paragraph = (text: RichText) => wrapText(text, options.width).join('\n');
   const ready = `${pluralize(sequence.length, 'node')} can continue to ${product}`;
   const order = sequence.map(({ node, phase }) => (phase === 'not-started' ? node : `${node} (${phaseDescriptions[phase]})`));
   const hasUpgradeSteps = sequence.some(({ phase, steps }) => steps.length > 0 && phase !== 'upgraded' && phase !== 'rebooted');
@@ -32,7 +33,7 @@ export function formatReleaseAssessment({ blocked, findings, sequence }: Release
     formatFindings(findings, options, ready, `Not ready for ${product}`).trimEnd(),
     ...rebootable.map(({ node }) => paragraph(`${node} can reboot: the reasons above concern only the nodes that follow it.`)),
     paragraph(`Order: ${order.join(', ')}`),
-    ...(blocked ? [paragraph(`Resolve the reasons above, then repeat ${releaseCheckCommand} to get the commands for all nodes.`)] : []),
+    ...(blocked ? [paragraph(rich`Resolve the reasons above, then repeat ${releaseCheckCommand} to get the commands for all nodes.`)] : []),
     ...(hasUpgradeSteps
       ? [paragraph(precautions), `If a power failure interrupts the upgrade, run on that node: ${interruptedUpgradeRepair}`]
       : []),

@@ -13,6 +13,7 @@ import { buildRunCliArguments, type RunRequest } from '../service-options/run-re
 import { listApprovedDigests } from './approval-file.ts';
 import { markUpToDateSkips } from '../../compat/up-to-date.ts';
 import { restoreCommands, addCommandRanges } from '../../model/text/command-ranges.ts';
+import { cmd, type RichText } from '../../model/text/rich-text.ts';
 
 const maxSavedPlans = 50;
 
@@ -95,8 +96,8 @@ async function readPlan(
   return findings === undefined ? { plan } : { plan, findings };
 }
 
-export function formatProxrollCommand(command: 'plan' | 'run', request: RunRequest): string {
-  return posixQuoteAll(['proxroll', command, ...buildRunCliArguments(request)]);
+export function formatProxrollCommand(command: 'plan' | 'run', request: RunRequest): RichText {
+  return cmd`proxroll ${posixQuoteAll([command, ...buildRunCliArguments(request)])}`;
 }
 
 /** Describes in one line how the plan differs from the approved one, or says that the approved plan is no longer saved. */

@@ -122,7 +122,7 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
   const request = schedule === undefined ? scope : { nodes: [], schedule: schedule.name };
-  const restart = `review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
+  const restart = rich`review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
   return new PauseError('plan.moved', {
     headline: `the cluster has changed since plan ${requested} was approved`,
     evidence: await describeChangesSinceApproval(runtime.ports.store, requested, plan),

@@ -175,7 +175,7 @@ test('describes how a plan differs from the approved one', async () => {
 });
 
 test('formats the command that repeats a request', () =>
-  assert.equal(formatProxrollCommand('run', { nodes: ['pve2'], plan: 'abc' }), 'proxroll run --node pve2 --plan abc'));
+  assert.equal(String(formatProxrollCommand('run', { nodes: ['pve2'], plan: 'abc' })), 'proxroll run --node pve2 --plan abc'));
 
 test('shrinks a folder with too many plans to fifty when its oldest plan is saved again', async () => {
   const store = folder();

@@ -54,7 +54,7 @@ export async function listHeldRunMessages(
     severity: 'warning',
     outcome,
     text: '',
-    facts: toNotificationFacts(['seen', formatHoldStatus(hold)]),
+    facts: toNotificationFacts(['seen', String(formatHoldStatus(hold))]),
   });
   try {
     const runs = (await readUnfinishedRunFacts(runtime)).filter(({ pause, isWindowOpen }) => pause?.waitsFor === 'window' && isWindowOpen);

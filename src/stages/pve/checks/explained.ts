@@ -14,7 +14,7 @@ export const pveCheckExplanations: Readonly<
   approval: {
     means:
       'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a further shutdown for it. Newer versions, and further work on guests and other machines, are left out instead, as long as approved work remains.',
-    fix: rich`Review the plan with \`${cmd`proxroll plan`}\`, then run \`${cmd`proxroll approve`}\`. To start it right away, use \`${cmd`proxroll run`}\`. For a named schedule, add \`--schedule NAME\` to each command.`,
+    fix: rich`Review the plan with ${cmd`proxroll plan`}, then run ${cmd`proxroll approve`}. To start it right away, use ${cmd`proxroll run`}. For a named schedule, add \`--schedule NAME\` to each command.`,
   },
   rollback: {
     means:
@@ -30,13 +30,13 @@ export const pveCheckExplanations: Readonly<
   },
   lock: {
     means: 'Another run is in progress in this cluster.',
-    fix: rich`Run \`${cmd`proxroll status`}\` on the node named in the finding. Wait for that run to finish, or cancel it with \`${cmd`proxroll cancel`}\`.`,
+    fix: rich`Run ${cmd`proxroll status`} on the node named in the finding. Wait for that run to finish, or cancel it with ${cmd`proxroll cancel`}.`,
     more: 'A run keeps renewing its cluster lock. If it stops doing so, the lock expires after two minutes. The lock of a drained node never expires. If the journal of that drain is lost, `proxroll undrain NODE` or `proxroll cancel` releases it. That undoes nothing: both print the commands for what they find, but cannot find moved guests, paused balancers or pending hooks.',
   },
   schedule: {
     means:
       'A scheduled start began no run: it could not wait any longer for another run, the node was off, the service failed or was never started, or no schedule was due when the timer fired.',
-    fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use \`${cmd`proxroll run --schedule NAME`}\`. If no schedule was due, \`${cmd`proxroll config check`}\` compares the timer with the configuration.`,
+    fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use ${cmd`proxroll run --schedule NAME`}. If no schedule was due, ${cmd`proxroll config check`} compares the timer with the configuration.`,
   },
   'skipped-work': {
     means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',
@@ -50,29 +50,29 @@ export const pveCheckExplanations: Readonly<
   },
   quorum: {
     means: 'The cluster has no quorum, or would lose it while a node reboots.',
-    fix: rich`Bring the missing nodes back (\`pvecm status\` lists the members). Repair a disconnected quorum device; with three or more nodes, you can also remove it with \`${cmd`pvecm qdevice remove`}\`. In a two-node cluster, add a quorum device or accept the risk with \`accept_quorum_loss: true\`. If one node has more votes than the others, set its \`quorum_votes\` to 1 in \`/etc/pve/corosync.conf\`, or reboot it yourself with \`nodes.NODE.reboot: never\`.`,
+    fix: rich`Bring the missing nodes back (\`pvecm status\` lists the members). Repair a disconnected quorum device; with three or more nodes, you can also remove it with ${cmd`pvecm qdevice remove`}. In a two-node cluster, add a quorum device or accept the risk with \`accept_quorum_loss: true\`. If one node has more votes than the others, set its \`quorum_votes\` to 1 in \`/etc/pve/corosync.conf\`, or reboot it yourself with \`nodes.NODE.reboot: never\`.`,
     more: 'In a two-node cluster without a quorum device or `two_node`, `/etc/pve` is read-only and no guest can start while one node reboots. With HA this is always refused, because the HA manager would fence the other node. A quorum device does not help while one of two nodes has a second vote. A guest that is the gateway to the quorum device or to another node must migrate off its node. A cluster of three or four nodes cannot lose a second node during a reboot; that finding is informational. A node that has a `corosync.conf` but sees no cluster is treated as isolated, not standalone: check `journalctl -b -u corosync -u pve-cluster`. With a quorum device or routed nodes, the votes are counted again after the drain, in case a stopped guest was a hidden router. A router with the `leave` policy stops too late for that count.',
   },
   online: {
     means:
       'A node is offline, is shutting down, or has a shutdown scheduled. No other node is patched until it is back, unless it is offline and has `patch: false` under `nodes`. A run without nodes goes ahead while one is off.',
-    fix: rich`Start the node, or cancel its scheduled shutdown with \`${cmd`shutdown -c`}\`. If it is meant to be off, set \`nodes.NODE.patch: false\`. If it is permanently gone, remove it with \`${cmd`pvecm delnode NODE`}\`.`,
+    fix: rich`Start the node, or cancel its scheduled shutdown with ${cmd`shutdown -c`}. If it is meant to be off, set \`nodes.NODE.patch: false\`. If it is permanently gone, remove it with ${cmd`pvecm delnode NODE`}.`,
     more: 'The other nodes must keep quorum during each reboot without the vote of the offline node. An excluded node still blocks the run if it responds over SSH, if the run has moved guests to it, or if the expected votes were lowered with `pvecm expected`.',
   },
   'corosync-config': {
     means:
       "A node's `/etc/corosync/corosync.conf` has a different `config_version` than the cluster's `/etc/pve/corosync.conf`. The node keeps running, but the others will reject it after its next boot.",
-    fix: rich`Compare the two files on that node, copy the correct one to both places, and run \`${cmd`corosync-cfgtool -R`}\`.`,
+    fix: rich`Compare the two files on that node, copy the correct one to both places, and run ${cmd`corosync-cfgtool -R`}.`,
   },
   ssh: {
     means: 'A node that is due to be patched cannot be reached over SSH.',
-    fix: rich`If the connection fails, check sshd, and set \`ssh_port\` or \`nodes.NODE.ssh_port\` if it does not listen on port 22. If the host key is unknown, make sure that it is the right machine, then run \`${cmd`pvecm updatecerts`}\` on it. If the login is refused, let \`ssh_user\` log in with the key of root, or with one of \`ssh_keys\`. If the sudo rule is missing, install the file that \`proxroll config sudoers\` prints. If the node stops responding, check its console.`,
+    fix: rich`If the connection fails, check sshd, and set \`ssh_port\` or \`nodes.NODE.ssh_port\` if it does not listen on port 22. If the host key is unknown, make sure that it is the right machine, then run ${cmd`pvecm updatecerts`} on it. If the login is refused, let \`ssh_user\` log in with the key of root, or with one of \`ssh_keys\`. If the sudo rule is missing, install the file that \`proxroll config sudoers\` prints. If the node stops responding, check its console.`,
     more: 'Unknown host keys are never accepted automatically. An unreachable node that is excluded is only a warning, but it receives no guests.',
   },
   hold: {
     means:
       'A file listed in `hold_paths` exists on the node, so the node is not patched or rebooted and receives no guests. The file `/etc/proxroll/maintenance` on the node that runs proxroll puts the whole cluster on hold, so scheduled runs do not start. A node that gets its own `reboot: never` while a run is about to reboot it blocks that run.',
-    fix: rich`Run \`${cmd`proxroll unhold NODE`}\` or \`${cmd`proxroll unhold --cluster`}\`, or remove the file. For \`reboot: never\`, remove the setting or run \`${cmd`proxroll cancel`}\`.`,
+    fix: rich`Run ${cmd`proxroll unhold NODE`} or ${cmd`proxroll unhold --cluster`}, or remove the file. For \`reboot: never\`, remove the setting or run ${cmd`proxroll cancel`}.`,
   },
   versions: {
     means: 'The nodes run different major releases of Proxmox VE, or a release older than 8.',
@@ -81,13 +81,13 @@ export const pveCheckExplanations: Readonly<
   },
   clocks: {
     means: 'The clocks of two nodes differ by more than `limits.clock_offset_ms`. The HA manager and Ceph need synchronised clocks.',
-    fix: rich`Check the time offset with \`${cmd`chronyc tracking`}\`, and correct the clock with \`${cmd`chronyc makestep`}\`.`,
+    fix: rich`Check the time offset with ${cmd`chronyc tracking`}, and correct the clock with ${cmd`chronyc makestep`}.`,
     more: 'If time synchronisation cannot be confirmed on a node, that causes a warning but does not block the run.',
   },
   ha: {
     means:
       'The HA manager is busy or unhealthy: a service is moving, in error, fenced or in recovery, a node is in maintenance mode, or the master or a local resource manager (LRM) has not reported for 30 seconds.',
-    fix: rich`Most of these states are temporary: wait and watch \`${cmd`ha-manager status`}\`. For a service in \`error\`, run \`${cmd`ha-manager set SID --state disabled`}\` (which stops it), fix the cause, and then set \`--state started\`. To end leftover maintenance mode, run \`${cmd`ha-manager crm-command node-maintenance disable NODE`}\`.`,
+    fix: rich`Most of these states are temporary: wait and watch ${cmd`ha-manager status`}. For a service in \`error\`, run ${cmd`ha-manager set SID --state disabled`} (which stops it), fix the cause, and then set \`--state started\`. To end leftover maintenance mode, run ${cmd`ha-manager crm-command node-maintenance disable NODE`}.`,
     more: "A guest that is in `error` before a run is skipped, and blocks only its own node. While the HA state cannot be read, only guests without HA are patched. The check also blocks a reboot if someone has ended the run's own maintenance; `proxroll resume` then drains the node again. It blocks HA migrations if `crs` or a guest's HA settings have an option that proxroll does not know: update proxroll, remove the option, or accept the finding for one run.",
   },
   ceph: {
@@ -98,7 +98,7 @@ export const pveCheckExplanations: Readonly<
   },
   storages: {
     means: 'A storage is unavailable on a node where it is enabled.',
-    fix: rich`Run \`${cmd`pvesm status`}\` on that node. If the node is not meant to have the storage, list the nodes that are: \`${cmd`pvesm set local-lvm --nodes pve1,pve2`}\`.`,
+    fix: rich`Run ${cmd`pvesm status`} on that node. If the node is not meant to have the storage, list the nodes that are: ${cmd`pvesm set local-lvm --nodes pve1,pve2`}.`,
     more: 'This blocks the run only if the storage is for guest disks, the node is due to be patched, and a guest that runs there or returns there needs the storage. Otherwise it is a warning, unless `pvestatd` is not running. No guest is sent to a node that lacks its storage. Unless a running guest on the node has a volume on the storage, you can accept the outage for one run with `--accept`. A storage that a node loses after its update still pauses the run, even if no guest uses it. A run in progress waits ten minutes for the storage. If no node can reach a shared storage while the run has guests stopped (a NAS in a VM, for example), that is only a warning.',
   },
   'storage-servers': {
@@ -125,7 +125,7 @@ export const pveCheckExplanations: Readonly<
   proxpatch: {
     means:
       'ProxPatch is running on a node, or would start at its next boot. Two patching tools could reboot two nodes at once. As a note, the finding lists ProxPatch settings that proxroll does not use yet.',
-    fix: rich`Check with \`${cmd`journalctl -u proxpatch`}\` that it is not patching, then run \`${cmd`systemctl disable --now proxpatch.service`}\` on that node.`,
+    fix: rich`Check with ${cmd`journalctl -u proxpatch`} that it is not patching, then run ${cmd`systemctl disable --now proxpatch.service`} on that node.`,
     more: 'Excluded nodes are checked too. If one of them is online but unreachable over SSH, the run is blocked only if another node has ProxPatch or its configuration.',
   },
   leftovers: {
@@ -134,7 +134,7 @@ export const pveCheckExplanations: Readonly<
   },
   services: {
     means: 'A service that the node needs is not running.',
-    fix: rich`Run \`${cmd`systemctl status NAME`}\` on that node to see why the service is down, then start it.`,
+    fix: rich`Run ${cmd`systemctl status NAME`} on that node to see why the service is down, then start it.`,
     more: 'The run is blocked if `pve-cluster` or `corosync` is down, or if HA is in use and `pve-ha-lrm` or `pve-ha-crm` is down. Other stopped services cause a warning.',
   },
   'failed-units': {
@@ -153,13 +153,13 @@ export const pveCheckExplanations: Readonly<
   },
   'boot-loader': {
     means: 'The next kernel is missing from one of the EFI partitions that proxmox-boot-tool manages. The node may boot from any of them.',
-    fix: rich`Run \`${cmd`proxmox-boot-tool refresh`}\` on that node. \`proxmox-boot-tool status\` shows the kernels on each partition.`,
+    fix: rich`Run ${cmd`proxmox-boot-tool refresh`} on that node. \`proxmox-boot-tool status\` shows the kernels on each partition.`,
     more: 'If proxmox-boot-tool still lists a partition of a disk that was replaced, that is reported but does not block the run.',
   },
   'next-boot': {
     means:
       'The node might not come back from a reboot: its hostname does not resolve to one of its addresses, a file system in `/etc/fstab` is missing, or a DKMS module that it uses is not built for its next kernel.',
-    fix: rich`Correct \`/etc/hosts\` (test with \`${cmd`getent ahosts NAME`}\`) or the line in \`/etc/fstab\`; add \`nofail\` if the node can boot without that disk. For a DKMS module, install the headers named in the finding, pin the running kernel, or remove the module with \`dkms remove\`. If the node can do without the module for now, accept the finding with \`--accept\`.`,
+    fix: rich`Correct \`/etc/hosts\` (test with ${cmd`getent ahosts NAME`}) or the line in \`/etc/fstab\`; add \`nofail\` if the node can boot without that disk. For a DKMS module, install the headers named in the finding, pin the running kernel, or remove the module with \`dkms remove\`. If the node can do without the module for now, accept the finding with \`--accept\`.`,
     more: 'Missing kernel headers cause a warning until the kernel is installed; after that, the missing module blocks the reboot. A module that is not loaded only ever causes a warning. If dkms is installed and `dkms status` cannot be read, the node does not reboot.',
   },
   'reboot-due': {
@@ -175,30 +175,30 @@ export const pveCheckExplanations: Readonly<
   'kernel-series': {
     means:
       'Proxmox has made a new kernel series the default. Such a change can rename network interfaces and break drivers, DKMS modules and passthrough. The timer stays on the old series for `new_kernel_series_days`, and still installs its updates.',
-    fix: rich`Read the known issues of the new series, keep console access ready, and start \`${cmd`proxroll run`}\` yourself. To wait longer, raise \`new_kernel_series_days\`.`,
+    fix: rich`Read the known issues of the new series, keep console access ready, and start ${cmd`proxroll run`} yourself. To wait longer, raise \`new_kernel_series_days\`.`,
     more: 'An approved plan runs as it was shown: the plan of `proxroll plan` changes the series, while those of `proxroll approve` and of the advance notice wait. A resumed run keeps the decision of its plan. Backup servers wait too. A machine on which you have installed that series or a later one does not wait.',
   },
   'lead-node': {
     means:
       'Nodes wait with a new kernel until `lead_node` has run that version for `lead_days` without a crash and without getting worse. It is a warning if the lead node has crashed or got worse, or if it is off, excluded, held or pinned. All other updates are installed.',
-    fix: rich`Repair what the finding names, or look at \`${cmd`journalctl --dmesg --priority=warning`}\` on the lead node. If the kernel is bad, use \`proxroll rollback\`. If it is fine, \`proxroll run --now\` installs the newest kernel on all nodes, once you accept any \`failed-kernel\` finding.`,
+    fix: rich`Repair what the finding names, or look at ${cmd`journalctl --dmesg --priority=warning`} on the lead node. If the kernel is bad, use \`proxroll rollback\`. If it is fine, \`proxroll run --now\` installs the newest kernel on all nodes, once you accept any \`failed-kernel\` finding.`,
     more: 'The uptimes before and after an orderly reboot add up. A crash or a power cut restarts the count, and so does a reboot that is missing from the system journal of the lead node. After it got worse, the count restarts when it is next seen healthy. While the others wait for its kernel, the lead node takes no newer one, unless its count has restarted or it has got worse. Kernel faults count even with `kernel_errors: warn`, except those that the run warned about after the reboot.',
   },
   'kernel-pin': {
     means: 'The node is pinned to a kernel that is older than its newest one, so kernel updates have no effect. The node is still patched.',
-    fix: rich`When the newer kernel is safe, run \`${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`}\` on the node, or reset \`GRUB_DEFAULT\` in \`/etc/default/grub\` and run \`${cmd`update-grub`}\`. The next run reboots the node.`,
+    fix: rich`When the newer kernel is safe, run ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`} on the node, or reset \`GRUB_DEFAULT\` in \`/etc/default/grub\` and run ${cmd`update-grub`}. The next run reboots the node.`,
     more: 'The age of a pin is that of `/etc/kernel/proxmox-boot-pin`. For a kernel that is chosen in GRUB, it counts from when proxroll first saw the choice.',
   },
   'failed-kernel': {
     means:
       'A node would install or boot a kernel that has failed on a node, or that is rejected. A kernel has failed if that node did not come back, fell back, was booted into an older kernel or pinned to one afterwards, or [got worse](#node-health) on it.',
-    fix: rich`To keep the kernel off all nodes, run \`${cmd`proxroll rollback NODE`}\` for the node that failed, and for each node that has already installed it. If the kernel was not the cause, repair the node or accept the finding with \`--accept\`.`,
+    fix: rich`To keep the kernel off all nodes, run ${cmd`proxroll rollback NODE`} for the node that failed, and for each node that has already installed it. If the kernel was not the cause, repair the node or accept the finding with \`--accept\`.`,
     more: 'Neither `proxroll resume` nor `proxroll cancel` decides this, and the timer never does. A later kernel is not affected. If only guests have failed, the kernel is released when they work on that node again. The failures are recorded in `/var/lib/proxroll/update-trials.json` on the node that runs proxroll.',
   },
   'node-health': {
     means:
       'A patched node is worse than before its update, or cannot be checked. It has lost a service, storage, pool, interface, corosync link, storage path or Ceph daemon, has logged new kernel errors, or has crashed.',
-    fix: rich`Repair the node. If its new kernel is the cause, run \`${cmd`proxroll rollback NODE`}\`. To continue with the node as it is, accept the finding with \`--accept\`.`,
+    fix: rich`Repair the node. If its new kernel is the cause, run ${cmd`proxroll rollback NODE`}. To continue with the node as it is, accept the finding with \`--accept\`.`,
     more: 'The run that has patched the node pauses before the next one. Afterwards this is a warning until every node runs that kernel, and `failed-kernel` blocks the runs that would install it. After that run, a single crash or a failed unit outside Proxmox VE only warns, and a stopped service or something that you have removed does not count. A crash is any end of a boot that did not go through systemd, unless a node on another kernel went down too. Crashes and kernel faults stay on record after a reboot. A shared storage that the unpatched nodes have lost too does not count.',
   },
   'replaced-programs': {
@@ -213,11 +213,11 @@ export const pveCheckExplanations: Readonly<
   'boot-space': {
     means:
       '`/boot` or the EFI partition has less than `limits.boot_free_mib` free, so another kernel may not fit. On the partitions of proxmox-boot-tool, each pending kernel needs the size of the running one plus a tenth, and at most that limit.',
-    fix: rich`Remove old kernels: \`${cmd`apt autoremove`}\`. proxmox-boot-tool also keeps the last kernel of the previous series, until you uninstall it by name.`,
+    fix: rich`Remove old kernels: ${cmd`apt autoremove`}. proxmox-boot-tool also keeps the last kernel of the previous series, until you uninstall it by name.`,
   },
   'archive-space': {
     means: '`/var/cache/apt/archives` has too little space for the downloads.',
-    fix: rich`Run \`${cmd`apt-get clean`}\`, or free up other space on that file system.`,
+    fix: rich`Run ${cmd`apt-get clean`}, or free up other space on that file system.`,
   },
   zfs: {
     means:
@@ -228,12 +228,12 @@ export const pveCheckExplanations: Readonly<
   'storage-redundancy': {
     means:
       'DRBD, multipath, NVMe over Fabrics or GlusterFS is in use on a node, and it is degraded, still syncing, or its state cannot be read.',
-    fix: rich`Run \`${cmd`drbdsetup status`}\`, \`${cmd`multipath -ll`}\`, \`${cmd`nvme list-subsys`}\` or \`${cmd`gluster volume heal VOLUME info summary`}\` on that node, and fix what it reports. A run in progress waits for a sync automatically.`,
+    fix: rich`Run ${cmd`drbdsetup status`}, ${cmd`multipath -ll`}, ${cmd`nvme list-subsys`} or ${cmd`gluster volume heal VOLUME info summary`} on that node, and fix what it reports. A run in progress waits for a sync automatically.`,
     more: 'This blocks the run only if the node will be drained or rebooted. A failed multipath or NVMe path is only a warning, and so is a degraded DRBD resource that keeps an up-to-date copy and a majority without the node. To skip this check for one of the systems, list it in `unchecked_storage`. A GlusterFS brick that is down or in split-brain blocks every server of its volume. The ANA state of NVMe paths, GlusterFS quorum options, GlusterFS servers outside the cluster and the place of the LINSTOR controller are not checked.',
   },
   dpkg: {
     means: 'A package is half installed, or another program is installing packages.',
-    fix: rich`Run \`${cmd`dpkg --configure -a`}\`, then \`${cmd`apt-get -f install`}\`. If a package was being unpacked, run \`${cmd`apt-get install --reinstall NAME`}\`. If \`unattended-upgrades\` or a similar program is running, wait; a run in progress waits automatically.`,
+    fix: rich`Run ${cmd`dpkg --configure -a`}, then ${cmd`apt-get -f install`}. If a package was being unpacked, run ${cmd`apt-get install --reinstall NAME`}. If \`unattended-upgrades\` or a similar program is running, wait; a run in progress waits automatically.`,
   },
   repositories: {
     means:
@@ -248,7 +248,7 @@ export const pveCheckExplanations: Readonly<
   packages: {
     means:
       'apt would do more than install updates: it would remove packages, downgrade them, switch to another release, or give the nodes different versions. Or the list of rejected versions is damaged.',
-    fix: rich`Run \`${cmd`apt-get -s dist-upgrade`}\` on the node to see the details. List packages that may be removed in \`allow_removals\`. If the nodes are meant to get different versions, accept that finding with \`--accept\`. Repair a damaged \`/etc/pve/proxroll-rejections.json\`, or delete it and reject the versions again.`,
+    fix: rich`Run ${cmd`apt-get -s dist-upgrade`} on the node to see the details. List packages that may be removed in \`allow_removals\`. If the nodes are meant to get different versions, accept that finding with \`--accept\`. Repair a damaged \`/etc/pve/proxroll-rejections.json\`, or delete it and reject the versions again.`,
     more: "Essential packages are never removed, such as `proxmox-ve`, `pve-manager`, `qemu-server`, `corosync`, Ceph or the running kernel. A new release of Ceph is refused, because all monitors must run it before the first OSD does. Packages that are kept back or phased are listed in the plan and do not block the run. If a machine's package lists could not be refreshed, the finding quotes the package manager's error. A machine on which dnf or apk cannot leave out a rejected version is not patched, and one that gets such a version anyway is reported as failed.",
   },
   'end-of-support': {
@@ -258,7 +258,7 @@ export const pveCheckExplanations: Readonly<
   },
   'apt-holds': {
     means: 'A Proxmox VE, kernel or Ceph package is on hold in apt and will not be updated.',
-    fix: rich`Run \`${cmd`apt-mark unhold NAME`}\` if the package should be updated.`,
+    fix: rich`Run ${cmd`apt-mark unhold NAME`} if the package should be updated.`,
   },
   'unattended-upgrades': {
     means:
@@ -274,17 +274,17 @@ export const pveCheckExplanations: Readonly<
   canaries: {
     means:
       'An update of QEMU, its firmware or LXC is pending, and no guest in `guests.canaries` can try it, or one has failed on it. It is also reported if guests have failed on a node with that update, and have not worked there since.',
-    fix: rich`Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with \`${cmd`proxroll rollback NODE --package NAME`}\`. If a guest has failed for another reason, migrate it to that node and start it. To install the update anyway, accept the finding with \`--accept\`.`,
+    fix: rich`Start the canary, or migrate it to a node that gets the update and does not run proxroll. After a failure, go back with ${cmd`proxroll rollback NODE --package NAME`}. If a guest has failed for another reason, migrate it to that node and start it. To install the update anyway, accept the finding with \`--accept\`.`,
     more: 'A canary that is stopped, missing or renamed is only a warning while no such update is pending. With `return_guests: false`, a canary needs the policy `shutdown` to stay on a drained node.',
   },
   'guest-state': {
     means:
       'A guest can be neither migrated nor stopped: its state or configuration cannot be read, it is stuck, or it is paused and its policy would shut it down.',
-    fix: rich`Run \`${cmd`qm status VMID --verbose`}\` on the node of the guest, then resume or stop the guest.`,
+    fix: rich`Run ${cmd`qm status VMID --verbose`} on the node of the guest, then resume or stop the guest.`,
   },
   'guest-locks': {
     means: 'A guest is locked, usually by a backup or snapshot.',
-    fix: rich`Wait for the task to finish. If you are sure that no task is running, remove the stale lock with \`${cmd`qm unlock VMID`}\` or \`${cmd`pct unlock VMID`}\`.`,
+    fix: rich`Wait for the task to finish. If you are sure that no task is running, remove the stale lock with ${cmd`qm unlock VMID`} or ${cmd`pct unlock VMID`}.`,
     more: 'proxroll removes only the locks that its own migrations left behind after a power failure, and those of its own failed snapshots. Hibernated guests stay where they are.',
   },
   'guest-policy': {

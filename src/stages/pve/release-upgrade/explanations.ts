@@ -5,13 +5,13 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 export const releaseCheckExplanations = {
   pve8to9: {
     means: "Proxmox's checklist `pve8to9 --full` reports a problem on a node, or its report is missing or incomplete.",
-    fix: rich`Do what the message says, then repeat \`${cmd`proxroll check --release 9`}\`. A finding with an id can be accepted with \`--accept ID\`.`,
+    fix: rich`Do what the message says, then repeat ${cmd`proxroll check --release 9`}. A finding with an id can be accepted with \`--accept ID\`.`,
     more: 'Failures block the upgrade, and so do the warnings about boot loaders, free space, udev rules, `/etc/sysctl.conf` and shared LVM. You must decide about DKMS modules, NVIDIA vGPU, old machine versions, `lxc.cgroup` keys and roles with `VM.Monitor`. Warnings that are expected, such as running guests, are left out. `pve8to9` briefly mounts stopped containers.',
   },
   'release-version': {
     means:
       'A node cannot be upgraded yet: it lacks updates of Proxmox VE 8.4, it has `patch: false` under `nodes`, or its state is unknown. A guest cannot be inspected, or does not run plain Debian 12.',
-    fix: rich`Install the updates with \`${cmd`proxroll run`}\`. While the nodes run different releases, drain the node and use \`${cmd`apt-get dist-upgrade`}\` instead.`,
+    fix: rich`Install the updates with ${cmd`proxroll run`}. While the nodes run different releases, drain the node and use ${cmd`apt-get dist-upgrade`} instead.`,
   },
   'release-ceph': {
     means: 'Ceph is older than 19.2 (Squid), or the upgrade would change its release. Proxmox VE 8 and 9 have only Squid in common.',
@@ -29,7 +29,7 @@ export const releaseCheckExplanations = {
   'release-space': {
     means:
       'The root file system of a node has less than the 5 GB that the upgrade requires, or the 10 GB that are recommended. A guest needs what apt announces, and 300 MB more.',
-    fix: rich`Free up space, for example with \`${cmd`apt-get clean`}\` and \`${cmd`apt autoremove`}\`.`,
+    fix: rich`Free up space, for example with ${cmd`apt-get clean`} and ${cmd`apt autoremove`}.`,
   },
   'release-sysctl': {
     means: '`/etc/sysctl.conf` contains settings. Debian 13 renames that file and no longer reads it.',
@@ -37,7 +37,7 @@ export const releaseCheckExplanations = {
   },
   'release-interfaces': {
     means: 'A network interface in `/etc/network/interfaces` may get another name from the new kernel or systemd.',
-    fix: rich`Pin the names on Proxmox VE 8 with \`${cmd`pve-network-interface-pinning generate`}\`, and reboot. In a VM, use a \`.link\` file. If you have console access, you can accept the finding instead.`,
+    fix: rich`Pin the names on Proxmox VE 8 with ${cmd`pve-network-interface-pinning generate`}, and reboot. In a VM, use a \`.link\` file. If you have console access, you can accept the finding instead.`,
     more: "After the upgrade, proxroll asks the new udev for each name. It cannot foresee changes that come from the new kernel's drivers.",
   },
   'release-unfinished': {
