@@ -14,11 +14,15 @@ import {
 import type { WithholdingCause } from '../../model/packages/package-set.ts';
 import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
-import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
+import { maxReasonLength, toSingleLine, toSingleLineText } from '../../model/text/untrusted-text.ts';
 import { addCommandRanges, richTextSchema } from '../../model/text/command-ranges.ts';
 
 /** Much of the text comes from guests, so it is sanitized before it can reach a terminal. */
 const text = z.string().transform((value) => toSingleLine(value, maxReasonLength));
+/** Advice that is cut loses its marks, so that no part of a command is offered. */
+const advice = richTextSchema.transform((value) =>
+  String(value).length > maxReasonLength ? toSingleLine(String(value), maxReasonLength) : toSingleLineText(value),
+);
 /** The limit is the latest time that `Date` can represent. */
 const timeMs = z.number().min(0).max(8.64e15);
 const count = z.number().int().min(0);
@@ -74,7 +78,7 @@ const rowSchema = z.object({
       keptBack: z.array(text),
       heldPackages: z.array(text),
       restartReasons: queryResult(z.array(text)),
-      manualRestartAdvice: richTextSchema.exactOptional(),
+      manualRestartAdvice: advice.exactOptional(),
       rejectedVersions: z.array(text).exactOptional(),
       kernelPin: z
         .object({
@@ -96,7 +100,7 @@ const rowSchema = z.object({
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
   schedules: z.array(text).exactOptional(),
-  skipReason: z.object({ why: text, fix: richTextSchema.exactOptional() }).exactOptional(),
+  skipReason: z.object({ why: text, fix: advice.exactOptional() }).exactOptional(),
   cveFixes: references,
 });
 

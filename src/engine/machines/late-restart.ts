@@ -24,7 +24,7 @@ import { formatShortList } from '../../model/text/format.ts';
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { buildWaveName } from '../journal/turn-waves.ts';
-import { cmd, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
@@ -108,7 +108,7 @@ export async function reportOldCode(
       type: 'warned',
       subject,
       headline,
-      advice: `on ${subject}: ${posixQuoteAll(['systemctl', 'restart', ...services])}`,
+      advice: rich`on ${subject}: ${cmd`systemctl restart ${posixQuoteAll(services)}`}`,
       isRestartDue: true,
     });
   return formatRestartNotes(need, machinePlan, context);

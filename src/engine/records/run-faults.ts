@@ -169,7 +169,7 @@ function listFailureNotes(title: string, { nodesDone, unfinished = [], unhealthy
     ...listCauses([...nodesDone, ...unfinished].find(({ node }) => node === title) ?? { left: [] }),
   ];
   if (notes.length === 0) return [{ code: 'turn.interrupted', headline: 'the run ended before it was verified' }];
-  return [...new Map(notes.map((note) => [formatCause(note), note])).values()];
+  return [...new Map(notes.map((note) => [String(formatCause(note)), note])).values()];
 }
 
 /** In `advised`, the record's copies have the notes that are about them. */

@@ -10,7 +10,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type Argv, type Host, type Shell } from '../../ports/shell.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { startTimer } from './background.ts';
-import { rich } from '../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
 
@@ -63,7 +63,7 @@ export function createUnresponsiveHostWarning(
   const host = getUnresponsiveHostName(error) ?? error.host;
   const [headline, advice] = describeHostFailure(host, error);
   const waits = `the run will wait up to ${formatDuration(Math.max(0, leftMs))} more, then it ${then}`;
-  return { type: 'warned', subject: host, headline: `${headline}${suffix}`, advice: `${advice}; ${waits}` };
+  return { type: 'warned', subject: host, headline: `${headline}${suffix}`, advice: rich`${advice}; ${waits}` };
 }
 
 /**
@@ -98,15 +98,15 @@ export async function retractRunWarning(
     await context.record({ type: 'warned', subject: warning.subject, headline, advice: '', takesBack: warning.headline });
 }
 
-function describeHostFailure(host: string, error: Error): readonly [what: string, next: string] {
+function describeHostFailure(host: string, error: Error): readonly [what: string, next: RichText] {
   if (error instanceof ShellError && error.isSudoRefusal)
     return [`${host} lacks the sudo rule for its SSH user`, `let that user run every command on ${host} without a password`];
   if (error instanceof ShellError && error.kind === 'login')
-    return [`${host} refused the SSH login`, `check the SSH log on the console of ${host} (journalctl -u ssh)`];
+    return [`${host} refused the SSH login`, rich`check the SSH log on the console of ${host} (${cmd`journalctl -u ssh`})`];
   if (error instanceof ShellError && error.kind === 'host-key')
     return [
       `${host} presents an SSH host key that the cluster does not know`,
-      `verify that it is the right machine; if ${host} was reinstalled: pvecm updatecerts`,
+      rich`verify that it is the right machine; if ${host} was reinstalled: ${cmd`pvecm updatecerts`}`,
     ];
   if (error instanceof ShellError) return [`${host} does not answer any more`, `check the console of ${host}`];
   if (error instanceof CommandFailedError) return [`a command failed on ${host}`, `run it by hand on ${host} and fix what it reports`];

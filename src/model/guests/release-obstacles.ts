@@ -9,7 +9,7 @@ import { valueOrDefault } from '../query-result.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import { getHaNodePriorities, listHaDrainTargets } from './ha-rules.ts';
 import { listUnavoidableHaTargets } from './ha-version-targets.ts';
-import { posixQuote } from '../text/posix-quote.ts';
+import { posixQuote, posixQuoteAll } from '../text/posix-quote.ts';
 import { cmd, type RichText } from '../text/rich-text.ts';
 
 /** Explains why the releases of the two nodes forbid moving any guest from `source` to `target`, whether it is running or not. */
@@ -122,5 +122,5 @@ export function formatHaIgnoreCommands(guests: readonly GuestFacts[]): RichText 
   const sids = guests.map(getHaServiceId);
   return sids.length === 1
     ? cmd`ha-manager set ${posixQuote(sids.join(''))} --state ignored`
-    : cmd`for sid in ${sids.join(' ')}; do ha-manager set $sid --state ignored; done`;
+    : cmd`for sid in ${posixQuoteAll(sids)}; do ha-manager set $sid --state ignored; done`;
 }

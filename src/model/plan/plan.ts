@@ -11,7 +11,7 @@ import type { RunTargets } from './targets.ts';
 import type { EndedWorkloads } from '../health/workload.ts';
 import type { BackupJob } from '../guests/backup-job.ts';
 import type { Cause } from '../run/cause.ts';
-import { cmd, joinText, rich, type RichText } from '../text/rich-text.ts';
+import { cmd, joinText, listDistinctTexts, rich, type RichText } from '../text/rich-text.ts';
 
 export interface Plan {
   /** The time when proxroll read the cluster state that this plan is based on. */
@@ -262,7 +262,7 @@ export function getNoUpgradeSkipReason(set: PackageSet, upgradeKey = 'upgrade', 
   const remedies = [
     ...(skipped?.unread === undefined ? [] : [rich`to read the changelogs again: ${cmd`proxroll updates --refresh`}`]),
     ...(skipped === undefined ? [] : [`to install skipped updates, add them to upgrade_also or set ${upgradeKey}: full`]),
-    ...new Set(causes.map((cause) => withholdingTexts[cause].describeRemedy(schedule?.name))),
+    ...listDistinctTexts(causes.map((cause) => withholdingTexts[cause].describeRemedy(schedule?.name))),
   ];
   const leftByApproval = withheld.filter(isLeftOutByApproval);
   const failedElsewhere = withheld.concat(withheldCommand ?? []).filter(({ cause }) => cause === 'failed-elsewhere');

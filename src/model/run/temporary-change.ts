@@ -10,7 +10,8 @@ import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
 import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from '../hooks/hook.ts';
 import type { DesiredSilence } from './silence.ts';
-import { cmd, joinText, rich, type RichText } from '../text/rich-text.ts';
+import { posixQuote, posixQuoteAll } from '../text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 interface NodeChangeBase<K extends string> {
   readonly kind: K;
@@ -136,7 +137,7 @@ export type TemporaryChange =
       /** The names of the datastores or services that are offline. */
       readonly offlineServices: readonly string[];
       readonly text: string;
-      readonly byHand: string;
+      readonly byHand: RichText;
       readonly back: MachineStep;
       /** True if `back` has failed while guests were waiting for it. */
       readonly hasFailedToOpen?: true;
@@ -210,11 +211,11 @@ export function formatRollbackCompletion(
   const tool = getGuestCliTool(guest);
   const creations = missingDisks
     .map((disk) => getThinSnapshotVolume(disk, snapshot))
-    .map(({ name, snapshotPath }) => cmd`lvcreate -kn -n ${name} -s ${snapshotPath}`);
+    .map(({ name, snapshotPath }) => `lvcreate -kn -n ${posixQuote(name)} -s ${posixQuote(snapshotPath)}`);
   const imageCreations = missingImages.flatMap((image) => listChainImageCreations(image, vmid, snapshot));
   // The lock stays if a disk cannot be created, and keeps the rollback from removing another one.
-  const preparation = joinText([...creations, ...imageCreations, cmd`${tool} unlock ${vmid}`], ' && ');
-  return rich`on ${home}: ${preparation}; ${cmd`${tool} rollback ${vmid} ${snapshot} && ${tool} start ${vmid}`}`;
+  const preparation = cmd`${[...creations, ...imageCreations, `${tool} unlock ${vmid}`].join(' && ')}`;
+  return rich`on ${home}: ${preparation}; ${cmd`${tool} rollback ${vmid} ${posixQuote(snapshot)} && ${tool} start ${vmid}`}`;
 }
 
 interface ChangeFormatters<L> {
@@ -245,7 +246,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   noout: {
     name: ({ node }) => `${node} noout`,
     text: ({ node }) => `Ceph noout is set for ${node}`,
-    byHand: (change) => cmd`ceph osd unset-group noout ${listNooutTargets(change).join(' ')}`,
+    byHand: (change) => cmd`ceph osd unset-group noout ${posixQuoteAll(listNooutTargets(change))}`,
   },
   'osds-stopped': {
     name: ({ node }) => `OSDs stopped on ${node}`,
@@ -260,7 +261,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   rebalance: {
     name: () => 'HA rebalancing',
     text: ({ crs }) => `automatic HA rebalancing is disabled (the datacenter option crs was ${crs})`,
-    byHand: ({ crs }) => cmd`pvesh set /cluster/options --crs ${crs}`,
+    byHand: ({ crs }) => cmd`pvesh set /cluster/options --crs ${posixQuote(crs)}`,
   },
   'kernel-trial': {
     name: ({ node }) => `default kernel of ${node}`,
@@ -311,17 +312,17 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
       keepsRunning === true
         ? `${title} was left running on ${home}, and the HA manager ignores it`
         : `${title} is stopped on ${home}, and the HA manager will not start it`,
-    byHand: (change) => cmd`ha-manager set ${getServiceId(change)} --state ${change.requested}`,
+    byHand: (change) => cmd`ha-manager set ${getServiceId(change)} --state ${posixQuote(change.requested)}`,
   },
   'ha-ignored': {
     name: ({ node }) => `${node} ignored by HA`,
     text: ({ node }) => `${node} was taken out of HA`,
-    byHand: ({ sid, requested = 'started' }) => cmd`ha-manager set ${sid} --state ${requested}`,
+    byHand: ({ sid, requested = 'started' }) => cmd`ha-manager set ${posixQuote(sid)} --state ${posixQuote(requested)}`,
   },
   closed: {
     name: ({ node, offlineServices }) => `${offlineServices.join(', ')} of ${node}`,
     text: ({ text }) => text,
-    byHand: ({ node, byHand }) => `on ${node}: ${byHand}`,
+    byHand: ({ node, byHand }) => rich`on ${node}: ${byHand}`,
   },
   hook: {
     name: ({ call }) => `hook ${call.hook} for ${call.subject.title}`,

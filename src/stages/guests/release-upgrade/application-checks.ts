@@ -7,7 +7,7 @@ import { formatList, formatShortList } from '../../../model/text/format.ts';
 import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import type { ReleaseProblem } from '../../pve/release-upgrade/problems.ts';
 import type { PostgresCluster, ReleaseSurvey } from '../clients/release-survey.ts';
-import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** @param removals - The packages that the upgrade has yet to remove. */
 export function checkApplications(
@@ -36,22 +36,20 @@ function warnOfAny(names: readonly string[], headline: string, advice: string): 
 
 /** The command can be repeated after a failure. Only its last step takes the environment out of the survey. */
 function formatVenvRepair({ path, usesSystemPackages }: ReleaseSurvey['venvs'][number]): RichText {
-  return joinText(
-    [
-      `cd ${posixQuote(path)}`,
-      // Nothing is changed before the upgrade, or without the package python3-venv.
-      'python3.13 -m ensurepip --version',
-      // venv keeps existing links, even if their target is gone. Scripts and units may name any of the three.
-      cmd`rm -f bin/python bin/python3`,
-      'ln -sf python3 bin/python3.11',
-      `python3.13 -m venv --upgrade ${usesSystemPackages ? '--system-site-packages ' : ''}"$PWD"`,
-      // The setuptools that Python 3.11 puts into each environment does not run on 3.13.
-      'bin/pip freeze --exclude setuptools --path lib/python3.11/site-packages >modules-3.11.txt',
-      'bin/pip install -r modules-3.11.txt',
-      cmd`mv lib/python3.11 lib/python3.11.old`,
-    ],
-    ' && ',
-  );
+  const commands = [
+    `cd ${posixQuote(path)}`,
+    // Nothing is changed before the upgrade, or without the package python3-venv.
+    'python3.13 -m ensurepip --version',
+    // venv keeps existing links, even if their target is gone. Scripts and units may name any of the three.
+    'rm -f bin/python bin/python3',
+    'ln -sf python3 bin/python3.11',
+    `python3.13 -m venv --upgrade ${usesSystemPackages ? '--system-site-packages ' : ''}"$PWD"`,
+    // The setuptools that Python 3.11 puts into each environment does not run on 3.13.
+    'bin/pip freeze --exclude setuptools --path lib/python3.11/site-packages >modules-3.11.txt',
+    'bin/pip install -r modules-3.11.txt',
+    'mv lib/python3.11 lib/python3.11.old',
+  ];
+  return cmd`${commands.join(' && ')}`;
 }
 
 function describeVenv(venv: ReleaseSurvey['venvs'][number]): ReleaseProblem {
@@ -59,7 +57,7 @@ function describeVenv(venv: ReleaseSurvey['venvs'][number]): ReleaseProblem {
   return buildWarning(
     `the virtual environment ${path} loses its modules with Python 3.13`,
     usedBy.length === 0 ? 'it was made with Python 3.11' : `it is used by ${formatList(usedBy)}`,
-    rich`after the upgrade, reinstall its application in a new environment, or install python3-venv and rebuild this one as its owner by running: ${cmd`${formatVenvRepair(venv)}`}`,
+    rich`after the upgrade, reinstall its application in a new environment, or install python3-venv and rebuild this one as its owner by running: ${formatVenvRepair(venv)}`,
   );
 }
 
@@ -101,12 +99,12 @@ function checkPhp({ phpReferences, phpSettings }: ReleaseSurvey): readonly Relea
 function checkClusterVersion({ version, name }: PostgresCluster, installed: InstalledVersions): readonly ReleaseProblem[] {
   // PostgreSQL's own repository has every version for every release.
   if (Number(version) >= 17 || installed[`postgresql-${version}`]?.includes('pgdg') === true) return [];
-  const migrate = `pg_upgradecluster ${posixQuoteAll([version, name])}`;
+  const migrate = cmd`pg_upgradecluster ${posixQuoteAll([version, name])}`;
   return [
     buildWarning(
       `the cluster ${version}/${name} stays on PostgreSQL ${version}, which Debian 13 does not update`,
       'Debian 13 has PostgreSQL 17, and moves no data to it',
-      rich`after the upgrade, install postgresql-17 with your extensions, and move the data by running: ${cmd`${migrate}`}; drop the old cluster once the new one works`,
+      rich`after the upgrade, install postgresql-17 with your extensions, and move the data by running: ${migrate}; drop the old cluster once the new one works`,
     ),
   ];
 }

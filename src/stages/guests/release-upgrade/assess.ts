@@ -39,11 +39,11 @@ export interface GuestReleaseAssessment extends ReleaseAssessment {
 export function assessGuestRelease(input: GuestAssessmentInput): GuestReleaseAssessment {
   const { guest, cluster, facts, host, acceptedIds, globalArgs } = input;
   const title = formatGuestTitle(guest);
-  const command = `${formatGuestReleaseCheck(guest.vmid)} ${posixQuoteAll(globalArgs)}`.trimEnd();
+  const command = cmd`${formatGuestReleaseCheck(guest.vmid)}${globalArgs.length === 0 ? '' : ` ${posixQuoteAll(globalArgs)}`}`;
   const toFinding = (problem: ReleaseProblem): Finding => {
-    const advice = problem.severity === 'unknown' ? rich`fix the cause, then: ${cmd`${command}`}` : problem.advice;
+    const advice = problem.severity === 'unknown' ? rich`fix the cause, then: ${command}` : problem.advice;
     // An id for `--accept` begins with the VMID, because the title has spaces.
-    return { ...applyAcceptance({ ...problem, advice, subject: `${guest.vmid}` }, acceptedIds, cmd`${command}`), subject: title };
+    return { ...applyAcceptance({ ...problem, advice, subject: `${guest.vmid}` }, acceptedIds, command), subject: title };
   };
   const findings = [...input.runFindings, ...listProblems(input).map(toFinding)];
   const blocked = findings.some(isBlockingFinding);

@@ -13,7 +13,7 @@ import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patc
 import { getStorageServerDriver } from '../server-drivers.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
 import { readGuestsStoredOnMachine } from '../../os-patching/dependencies/dependencies.ts';
-import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';
 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
@@ -79,7 +79,10 @@ export const takeStorageServerOfflineHandler = defineMachineStep(
           node: step.node,
           offlineServices,
           text: server.describeOffline(offlineServices, step.node),
-          byHand: offlineServices.map((service) => posixQuoteAll(server.bringOnline(service).argv)).join('; '),
+          byHand: joinText(
+            offlineServices.map((service) => cmd`${posixQuoteAll(server.bringOnline(service).argv)}`),
+            '; ',
+          ),
           back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });

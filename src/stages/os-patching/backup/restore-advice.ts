@@ -16,7 +16,7 @@ import { listHeldCopies } from '../../../model/records/held-copies.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import type { Cause } from '../../../model/run/cause.ts';
-import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export async function describeKeptGuestBackup(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
   const result = judgeTurn(step.node, context.state());
@@ -58,9 +58,7 @@ async function describeRestores(
     const listed = await tryQuery(getHostShell(context, node), guestBackupsQuery(node, storage, ref.vmid));
     // Without `--storage`, each disk of a VM returns to its own storage.
     const restore =
-      ref.kind === 'lxc'
-        ? cmd`pct restore NEW_VMID ${posixQuote(volume)} ${await formatContainerTargets(guest, context)}`
-        : cmd`qmrestore ${posixQuote(volume)} NEW_VMID`;
+      ref.kind === 'lxc' ? await formatContainerRestore(volume, guest, context) : cmd`qmrestore ${posixQuote(volume)} NEW_VMID`;
     const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
     const found = valueOrDefault(listed, []).find((other) => other.volume === volume);
     const kept = { code: 'copy.kept', copy: volume } as const;
@@ -93,12 +91,16 @@ async function describeRestores(
   return notes;
 }
 
-async function formatContainerTargets(guest: GuestFacts | undefined, context: RunContext): Promise<string> {
-  if (guest?.config.known !== true) return '--storage STORAGE';
+async function formatContainerRestore(volume: string, guest: GuestFacts | undefined, context: RunContext): Promise<RichText> {
+  const restoreTo = (...targets: readonly string[]): RichText =>
+    cmd`pct restore NEW_VMID ${posixQuote(volume)} --storage ${posixQuoteAll(targets)}`;
+  if (guest?.config.known !== true) return restoreTo('STORAGE');
   const volumes = guest.config.value.volumes.filter(({ key }) => !key.startsWith('unused'));
   const rootStorage = volumes.find(({ key }) => key === 'rootfs')?.storage ?? 'STORAGE';
-  if (volumes.every(({ storage = rootStorage }) => storage === rootStorage)) return `--storage ${posixQuote(rootStorage)}`;
+  if (volumes.every(({ storage = rootStorage }) => storage === rootStorage)) return restoreTo(rootStorage);
   const options = await tryQuery(getLocalShell(context), mountOptionsQuery(guest.node, guest.vmid));
   const words = options.known ? buildRestoreOptions(volumes, options.value) : undefined;
-  return `--storage ${posixQuote(rootStorage)}${words === undefined ? '; that puts all of its volumes on this storage' : ` ${posixQuoteAll(words)}`}`;
+  return words === undefined
+    ? rich`${restoreTo(rootStorage)}; that puts all of its volumes on this storage`
+    : restoreTo(rootStorage, ...words);
 }

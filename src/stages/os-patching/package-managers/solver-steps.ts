@@ -30,7 +30,7 @@ import { formatRunFileLocation } from '../../../model/run/run-files.ts';
 import { withStepTraits } from './driver.ts';
 import { buildUpgradeRequest } from './solver-withholding.ts';
 import { readPendingNonAptPackages, type SolverPackageManager } from './solver.ts';
-import { rich } from '../../../model/text/rich-text.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, refreshArgv }: SolverPackageManager): MachineStepHandler {
   return withStepTraits(
@@ -123,7 +123,7 @@ export function createNonAptUpgradeHandler(system: SolverPackageManager): Machin
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,
           evidence: job.kind === 'failed' ? job.cause : 'no error was reported',
-          advice: `on the machine: ${tool} upgrade${now.withheld === undefined ? '' : ', without the versions that proxroll reject lists'}`,
+          advice: rich`on the machine: ${cmd`${tool} upgrade`}${now.withheld === undefined ? '' : ', without the versions that proxroll reject lists'}`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(

@@ -11,7 +11,7 @@ import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
-import { cmd, type RichText } from '../../../model/text/rich-text.ts';
+import { cmd, listDistinctTexts, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface ManualRollbackFacts {
   readonly storages?: RollbackStorageVerdict;
@@ -59,7 +59,9 @@ export function listRollbackPreparations(
   const releases = blockers.flatMap(
     (newer) => newer.holds?.map((tag) => cmd`zfs release ${posixQuote(tag)} ${posixQuote(formatZfsSnapshot(newer))}`) ?? [],
   );
-  const deletions = new Set(blockers.flatMap(({ isInConfig, name }) => (isInConfig ? formatDeleteSnapshotCommand(guest, name) : [])));
+  const deletions = listDistinctTexts(
+    blockers.flatMap(({ isInConfig, name }) => (isInConfig ? formatDeleteSnapshotCommand(guest, name) : [])),
+  );
   if (!hasExternalSnapshots(zfs)) return [...releases, ...deletions];
   const rollbacks = zfs
     .filter((one) => isZfsSnapshotNamed(one, snapshot))

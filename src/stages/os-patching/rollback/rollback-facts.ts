@@ -35,6 +35,7 @@ import {
 import type { Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 /**
  * Returns the age of the guest's snapshot. The age is measured from the first attempt of the snapshot step, because that attempt may have
@@ -155,7 +156,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
         code: 'copy.kept',
         copy: own,
         headline: '',
-        advice: rich`if that snapshot has left the guest locked: ${unlock}; ${formatDeleteSnapshotCommand(guest, own)} --force`,
+        advice: rich`if that snapshot has left the guest locked: ${unlock}; ${cmd`${formatDeleteSnapshotCommand(guest, own)} --force`}`,
       },
     ];
   }
@@ -167,7 +168,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
     return [{ ...kept, advice: rich`when you no longer need it, delete it: ${formatDeleteSnapshotCommand(guest, name)}` }];
   const commands = [
     ...listRollbackPreparations(guest, name, facts),
-    cmd`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`,
+    cmd`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${posixQuote(name)}`,
     cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`,
   ];
   // The guest's HA state is set to `ignored` during the rollback, because the HA manager would otherwise start the guest.

@@ -19,6 +19,7 @@ import { listMissingChainImages, listMissingDisks, recreateDisks } from '../stor
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { decideSnapshotLeftovers, type SnapshotLeftovers, type SnapshotOperation } from './snapshot-leftovers.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { posixQuote } from '../../../model/text/posix-quote.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -79,7 +80,7 @@ export function formatSnapshotRemovalCommands(
 ): RichText {
   const tool = getGuestCliTool(kind);
   const unlock = leftovers.kind === 'repairable' && leftovers.ownLock !== undefined ? rich`${cmd`${tool} unlock ${vmid}`}; ` : '';
-  return rich`${unlock}${tool} delsnapshot ${vmid} ${name}${leftovers.kind === 'none' ? '' : ' --force'}`;
+  return rich`${unlock}${cmd`${tool} delsnapshot ${vmid} ${posixQuote(name)}${leftovers.kind === 'none' ? '' : ' --force'}`}`;
 }
 
 /**
