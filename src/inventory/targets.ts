@@ -18,6 +18,7 @@ import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from 
 import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
+import { formatSkipReason } from '../model/plan/skip-causes.ts';
 
 /** A machine that belongs in the inventory. `row` holds what is known about it without contacting it. */
 export type InventoryTarget = { readonly row: InventoryRow } & (
@@ -91,5 +92,5 @@ function listWithoutContact(row: InventoryRow, reason: SkipReason): InventoryTar
  * Adds the reason why a run would skip the machine. If the row already has a reason, that reason is kept, because a run would report it.
  */
 export function addSkipReason(row: InventoryRow, reason: SkipReason | undefined): InventoryRow {
-  return reason === undefined ? row : { skipReason: { why: reason.why, ...omitUndefined({ fix: reason.remedy }) }, ...row };
+  return reason === undefined ? row : { skipReason: { why: formatSkipReason(reason), ...omitUndefined({ fix: reason.remedy }) }, ...row };
 }

@@ -69,7 +69,7 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
   return [
     ...haMoves,
     line,
-    ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))]),
+    ...(settings === undefined ? [] : [info(toSingleLine(String(formatChangedSettings(settings))))]),
     ...formatNewAcceptances(event),
     ...formatUsedApproval(event),
   ];

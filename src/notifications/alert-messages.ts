@@ -1,6 +1,6 @@
 /** Builds the notifications that problems have begun, are still open, or have ended. */
 import type { Alarm, NotificationFact, NotificationMessage } from '../model/notifications/message.ts';
-import type { AdviceStep } from '../model/text/advice-steps.ts';
+import { formatAdviceLine } from '../model/text/advice-steps.ts';
 import { formatShortList, pluralize } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatProblemAge } from '../report/status/open-problems.ts';
@@ -58,12 +58,8 @@ export function buildAlertNotifications(
 
 function describeOpenAlert({ subject, label, sinceMs, detail, steps = [] }: Alert, atMs: number): NotificationFact {
   const cause = `${label}, ${formatProblemAge(sinceMs, atMs)}${detail === '' ? '' : `: ${detail}`}`;
-  const advice = steps.length === 0 ? '' : `; next: ${steps.map(formatStep).join('; ')}`;
+  const advice = steps.length === 0 ? '' : `; next: ${formatAdviceLine(steps)}`;
   return { name: subject, value: toSingleLine(`${cause}${advice}`), steps: [{ text: cause }, ...steps] };
-}
-
-function formatStep({ text, command = '' }: AdviceStep): string {
-  return [text, command].filter((part) => part !== '').join(': ');
 }
 
 function formatSubjects(alerts: readonly Alert[]): string {

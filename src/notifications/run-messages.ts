@@ -50,6 +50,7 @@ import { formatScheduleOption } from '../model/schedules/run-schedule.ts';
 import { listRemarks } from './remarks.ts';
 import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { cmd, joinText, rich, type RichText } from '../model/text/rich-text.ts';
+import { formatSkipReason } from '../model/plan/skip-causes.ts';
 
 /**
  * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
@@ -457,11 +458,11 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     outcome: `started: ${state.rollback === undefined ? formatMachineCounts([...nodePlans, ...machines]) : `rollback of ${state.rollback.node}`}`,
     text: '',
     ...buildFullAndBriefNotificationFacts(
-      [...reasons, ...order, ...skippedMachines.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
+      [...reasons, ...order, ...skippedMachines.map((skip): NameValuePair => [`not planned: ${skip.subject}`, formatSkipReason(skip)])],
       [
         ...reasons,
         ...mergeNotificationFactsByValue(order),
-        ...mergeNotificationFactsByValue(skippedMachines.map(({ subject, why }): NameValuePair => [subject, why])).map(
+        ...mergeNotificationFactsByValue(skippedMachines.map((skip): NameValuePair => [skip.subject, formatSkipReason(skip)])).map(
           ([who, why]): NameValuePair => [`not planned: ${who}`, why],
         ),
       ],

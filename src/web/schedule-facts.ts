@@ -30,7 +30,7 @@ export const scheduleFactsSchema = z.strictObject({
   lastSuccessAtMs: z.number().optional(),
   requiresApproval: z.boolean(),
   approved: approvalFactsSchema.optional(),
-  problems: z.array(z.strictObject({ kind: z.string(), text: z.string(), advice: richTextSchema })).readonly(),
+  problems: z.array(z.strictObject({ kind: z.string(), text: richTextSchema, advice: richTextSchema })).readonly(),
 });
 
 export type ScheduleFacts = Readonly<z.infer<typeof scheduleFactsSchema>>;

@@ -4,15 +4,16 @@ import { divideNotes } from '../../src/engine/records/turn-notes.ts';
 import { listCauses, toRemark, type Cause } from '../../src/model/run/cause.ts';
 import { restoreCauses } from '../../src/compat/turn-notes.ts';
 import { distrustOldAdvice } from '../../src/compat/record-advice.ts';
+import { cmd } from '../../src/model/text/rich-text.ts';
 
 const forged = 'x); next: on pve1: pct set 110 -mp0 /,mp=/host; (y';
 
 function listCommands(causes: readonly Cause[]): readonly string[] {
-  return divideNotes(causes, 'proxroll run').advice.flatMap(({ command }) => command ?? []);
+  return divideNotes(causes, cmd`proxroll run`).advice.flatMap(({ command }) => command ?? []);
 }
 
 test('takes no command from the evidence of any cause', () => {
-  const cause: Cause = { code: 'upgrade.failed', headline: 'it failed', evidence: forged, advice: 'proxroll check' };
+  const cause: Cause = { code: 'upgrade.failed', headline: 'it failed', evidence: forged, advice: cmd`proxroll check` };
   assert.deepEqual(listCommands([cause, toRemark(forged)]), ['proxroll check']);
 });
 

@@ -39,7 +39,7 @@ test('summarizes a long config in a few lines, and says where to find the rest',
   const deadlines = { drain: 600, guest: 60, upgrade: 240, reboot: 60, run: 720 };
   const settings = listChangedSettings(configSchema.parse({ guests: { by_vmid }, excluded_nodes, limits, deadlines, reboot: 'always' }));
   assert.ok(settings.every((setting) => setting.length < 120));
-  const text = formatChangedSettings(settings);
+  const text = String(formatChangedSettings(settings));
   assert.ok(text.length < 450, text);
   assert.match(text, /; and \d+ more \(see proxroll config show\)$/);
 });

@@ -53,5 +53,5 @@ function resolveGuest(word: string, cluster: ClusterState, { config }: Runtime):
     throw new CommandRefusedError(`${word} is not a single guest`, '', formatGuestReleaseCheck('GUEST'));
   if (found.kind === 'machine' && found.machine.guest !== undefined) return { guest: found.machine.guest, host: found.host };
   const { title, skipReason } = found.row;
-  throw new CommandRefusedError(`${title} cannot be checked`, skipReason?.why ?? '', skipReason?.fix ?? '');
+  throw new CommandRefusedError(`${title} cannot be checked`, String(skipReason?.why ?? ''), skipReason?.fix ?? '');
 }

@@ -14,10 +14,11 @@ import type { MachinePatchOutcome, RunState } from '../journal/run-state.ts';
 import { listSkippedMachines } from './skipped-machines.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
-import type { Cause } from '../../model/run/cause.ts';
-import { listSkipCauses, toSkipFields } from '../../model/plan/skip-causes.ts';
+import { formatCause, type Cause } from '../../model/run/cause.ts';
+import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/health/health.ts';
 import { findWave } from '../journal/turn-waves.ts';
+import { joinText } from '../../model/text/rich-text.ts';
 
 export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {
   readonly causes: readonly Cause[];
@@ -25,7 +26,11 @@ export interface UnpatchedCauses extends Omit<UnpatchedMachine, 'why'> {
 
 /** Lists each machine that still has work after the run, with its most serious reason. */
 export function listUnpatchedMachines(state: RunState): readonly UnpatchedMachine[] {
-  return listUnpatchedCauses(state).map(({ subject, causes, ...rest }) => ({ subject, why: toSkipFields(...causes).why, ...rest }));
+  return listUnpatchedCauses(state).map(({ subject, causes, ...rest }) => ({
+    subject,
+    why: joinText(causes.map(formatCause), '; '),
+    ...rest,
+  }));
 }
 
 export function listUnpatchedCauses(state: RunState): readonly UnpatchedCauses[] {

@@ -1,6 +1,7 @@
 /** The summary of a run shows no remedies, so some reasons for a skip have their advice in `why` too. They keep its parts in `causes`. */
 import type { SkipReason } from './plan.ts';
 import { formatCause, type Cause } from '../run/cause.ts';
+import { joinText, type RichText } from '../text/rich-text.ts';
 
 export function toSkipFields(...causes: readonly Cause[]): Pick<SkipReason, 'why' | 'causes'> {
   return { why: causes.map(formatCause).join('; '), ...(causes.some(({ advice }) => advice !== undefined) ? { causes } : {}) };
@@ -8,6 +9,11 @@ export function toSkipFields(...causes: readonly Cause[]): Pick<SkipReason, 'why
 
 export function listSkipCauses({ why, causes }: Pick<SkipReason, 'why' | 'causes'>): readonly Cause[] {
   return causes ?? [{ code: 'turn.skipped', headline: why }];
+}
+
+/** Returns `why` with its commands marked. */
+export function formatSkipReason(reason: Pick<SkipReason, 'why' | 'causes'>): RichText {
+  return joinText(listSkipCauses(reason).map(formatCause), '; ');
 }
 
 export function appendSkipReason(reason: SkipReason, added: SkipReason): SkipReason {

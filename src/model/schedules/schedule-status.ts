@@ -54,7 +54,7 @@ export interface LastScheduleRun {
 /** A machine that still has work after a run, or whose state is unknown. */
 export interface UnpatchedMachine {
   readonly subject: string;
-  readonly why: string;
+  readonly why: RichText;
   readonly remedy?: RichText;
   /** False if the cause is an ordinary one, such as a hold or a stopped guest. */
   readonly preventsSuccess: boolean;

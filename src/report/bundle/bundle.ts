@@ -66,7 +66,11 @@ function parseRunFile(name: string, text: string, redact: (text: string) => stri
 /** Damaged JSON, such as a torn last line of the journal, becomes a string outside any field, which is private. */
 function parseDocument(source: string, redact: (text: string) => string): unknown {
   try {
-    return JSON.parse(source, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value));
+    return JSON.parse(source, (field, value: unknown) => {
+      // The positions would not fit the filtered texts, and would give away the lengths of private names.
+      if (field === 'commandRanges') return undefined;
+      return typeof value === 'string' ? redact(value) : value;
+    });
   } catch (error) {
     if (error instanceof SyntaxError) return source;
     throw error;

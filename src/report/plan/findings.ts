@@ -133,7 +133,7 @@ function formatFixes(
 /** Explains why a machine is skipped and how to change that. */
 interface SkipExplanation {
   readonly subject: string;
-  readonly why: string;
+  readonly why: RichText;
   readonly remedy: RichText;
 }
 

@@ -59,7 +59,7 @@ function formatConfigSnippet(
 }
 
 function formatReasonWithFix(why: string, remedy: RichText = ''): RichText {
-  return rich`${why}${remedy === '' ? '' : rich`; next: ${remedy}`}`;
+  return remedy === '' ? why : rich`${why}; next: ${remedy}`;
 }
 
 function formatPendingUpdates({ pending, security = 0, restartDue, stale }: GuestListRow): string {

@@ -41,6 +41,7 @@ import { describeRunSchedule } from '../../model/schedules/run-schedule.ts';
 import { endedWorkloadsLabel, formatEndedWorkloads } from '../../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../../model/guests/backup-job.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../model/plan/skip-causes.ts';
 
 /**
  * Formats a plan with one line per machine if all such lines fit the terminal width, and otherwise with one line per detail. The text ends
@@ -97,7 +98,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
       : [
           colourize('bold', 'not planned'),
           ...skipped.flatMap((machine) => [
-            ...wrapWithIndent(`  ${padToWidth(machine.subject, nameWidth)}`, machine.why, width),
+            ...wrapWithIndent(`  ${padToWidth(machine.subject, nameWidth)}`, formatSkipReason(machine), width),
             ...listSkipRemedies(machine).flatMap((remedy) => wrapWithIndent(`  ${' '.repeat(nameWidth)}next: `, remedy, width)),
           ]),
         ]),
@@ -132,8 +133,9 @@ function isRollback({ steps }: NodePlan): boolean {
 }
 
 /** Returns what gets a skipped machine patched, unless the administrator has chosen the skip or its reason says so already. */
-export function listSkipRemedies({ why, remedy = '', isExpected, hasSkippedUpdates }: SkipReason): readonly RichText[] {
-  return isExpected === true || hasSkippedUpdates === true || why.includes(String(remedy)) ? [] : [remedy];
+export function listSkipRemedies({ causes = [], remedy = '', isExpected, hasSkippedUpdates }: SkipReason): readonly RichText[] {
+  const isInReason = causes.some(({ advice }) => String(advice) === String(remedy));
+  return remedy === '' || isExpected === true || hasSkippedUpdates === true || isInReason ? [] : [remedy];
 }
 
 /**

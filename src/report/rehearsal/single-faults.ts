@@ -8,6 +8,7 @@ import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TextColourizer } from '../terminal/terminal.ts';
+import { cmd, joinText, replaceInText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** One row combines the faults that occur at the same steps and have the same outcome. */
 export interface FaultInjectionTableRow {
@@ -17,7 +18,7 @@ export interface FaultInjectionTableRow {
   readonly steps: readonly string[];
   readonly run: string;
   readonly lost: string;
-  readonly advice: string;
+  readonly advice: RichText;
   /** The `--fail` arguments that reproduce each of these faults. */
   readonly failArguments: readonly string[];
 }
@@ -129,12 +130,12 @@ function formatLosses(
 function buildFaultRows(outcomes: readonly InjectedFaultOutcome[]): readonly FaultInjectionTableRow[] {
   const bySteps = mergeRows(
     outcomes.map(toFaultRow),
-    (row) => [row.who, ...row.faults, row.run, row.advice],
+    (row) => [row.who, ...row.faults, row.run, String(row.advice)],
     (first, other) => ({ ...first, steps: [...new Set([...first.steps, ...other.steps])] }),
   );
   return mergeRows(
     bySteps,
-    (row) => [row.who, ...row.steps, row.run, row.advice],
+    (row) => [row.who, ...row.steps, row.run, String(row.advice)],
     (first, other) => ({ ...first, faults: [...first.faults, ...other.faults] }),
   );
 }
@@ -169,7 +170,7 @@ function toFaultRow(outcome: InjectedFaultOutcome): FaultInjectionTableRow {
 }
 
 /** Returns how the run reacts to the fault, and what the administrator should do next. */
-function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, next: string] {
+function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, next: RichText] {
   const { end, step } = outcome;
   switch (end.kind) {
     case 'finished':
@@ -179,28 +180,39 @@ function describeOutcome(outcome: InjectedFaultOutcome): readonly [run: string, 
     case 'paused': {
       const at = end.step?.split('/').at(-1);
       const where = at === undefined ? 'before the next node' : at === step ? 'there' : `at ${at}`;
-      return [`pauses ${where} [${end.code}]`, generalizeAdvice(String(end.advice), outcome)];
+      return [`pauses ${where} [${end.code}]`, generalizeAdvice(end.advice, outcome)];
     }
     case 'blocked':
-      return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.advice).join('; '), outcome)];
+      return [
+        'does not start',
+        generalizeAdvice(
+          joinText(
+            end.findings.map((finding) => finding.advice),
+            '; ',
+          ),
+          outcome,
+        ),
+      ];
     case 'away':
       return ['stops until it is back', 'power the node on; the run continues automatically once it has booted'];
     case 'abandoned':
     case 'busy':
-      return [end.kind, 'proxroll status'];
+      return [end.kind, cmd`proxroll status`];
     case 'stuck':
       return ['hangs (a bug)', 'report it'];
     case 'failed':
-      return ['ends with an error', `fix the error, then run: proxroll resume (${end.why})`];
+      return ['ends with an error', rich`fix the error, then run: ${cmd`proxroll resume`} (${end.why})`];
     default:
       return end satisfies never;
   }
 }
 
 /** Replaces the names of nodes and guests with placeholders, so that the same advice for different machines can be merged. */
-function generalizeAdvice(next: string, { node, injection }: InjectedFaultOutcome): string {
+function generalizeAdvice(advice: RichText, { node, injection }: InjectedFaultOutcome): RichText {
   const replaceName = (text: string, name: string, word: string): string =>
     text.replaceAll(new RegExp(`\\b${name.replaceAll(/[^\w-]/g, '\\$&')}\\b`, 'g'), word);
-  const text = next.replaceAll(/\b(vm|ct) \d+( \([^)]*\))?/g, 'the guest').replaceAll(/\bpolicy\.\d+/g, 'policy.VMID');
-  return replaceName(replaceName(text, node, 'NODE'), injection, /^\d+$/.test(injection) ? 'VMID' : 'PEER');
+  return replaceInText(advice, (words) => {
+    const text = words.replaceAll(/\b(vm|ct) \d+( \([^)]*\))?/g, 'the guest').replaceAll(/\bpolicy\.\d+/g, 'policy.VMID');
+    return replaceName(replaceName(text, node, 'NODE'), injection, /^\d+$/.test(injection) ? 'VMID' : 'PEER');
+  });
 }

@@ -17,6 +17,7 @@ import { judgeHookResult } from '../../gates/run-control/hooks.ts';
 import { describeHookResult, formatHookTitle } from '../../model/hooks/hook.ts';
 import { omitRepeatedWarnings } from '../../engine/journal/run-state.ts';
 import { joinText, type RichText } from '../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../model/plan/skip-causes.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
@@ -69,7 +70,9 @@ export function listUnfinishedWorkInReport({
         (endedAtMs === undefined ? [what === '' ? label : `${label}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
       ),
     ...skippedUpdates,
-    ...skippedMachines.filter((skipped) => !isSkippedAsUpToDate(skipped)),
+    ...skippedMachines
+      .filter((skipped) => !isSkippedAsUpToDate(skipped))
+      .map((skipped) => ({ ...skipped, why: formatSkipReason(skipped) })),
   ];
 }
 

@@ -1,8 +1,7 @@
 /** Formats the report of a run as plain text for a terminal or a file. */
-import { splitAdvice } from '../../model/text/advice-parts.ts';
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
-import { wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { wrapSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import {
   formatCompletedMachineCounts,
   formatPauseDetails,
@@ -25,7 +24,7 @@ import {
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
-import { isRichText, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { isRichText, joinText, listCommands, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
   const colourize = createColourizer(colour);
@@ -40,7 +39,7 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
     ...wrapWithIndent('', `${report.cluster}: ${formatReportHeadline(report)}`, width).map((line) => colourize(colourName, line)),
     ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
     ...listAuditLines(report).flatMap((line) => wrapWithIndent('  ', line, width)),
-    ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
+    ...(report.settings === undefined ? [] : wrapSentence('  ', formatChangedSettings(report.settings), width)),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
     ...(paused === undefined
       ? []
@@ -80,7 +79,7 @@ function formatReportTable({ summary, isProse, columns, rows, footnote: below = 
     width - indent.length,
   ).map((line) => `${indent}${line}`);
   const fitsWidth = lines.every((line) => getDisplayWidth(line) <= width);
-  const hasCommands = cells.flat().some((text) => splitAdvice(text).some(({ kind }) => kind === 'command'));
+  const hasCommands = cells.flat().some((text) => listCommands(text).length > 0);
   const nameWidth = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(String(head)))));
   const paragraphs = cells.flatMap(([head = '', ...others]) =>
     wrapWithIndent(

@@ -4,6 +4,7 @@ import type { Finding } from '../../model/run/finding.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { groupSimilarFindings, formatFindingTitle, type TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface LastStartAttempt {
   /** `interrupted` means that the service ended while it was waiting, for example because the node lost power. */
@@ -16,8 +17,8 @@ export interface LastStartAttempt {
 export function formatLastRunStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
   const when = formatDateTime(atMs);
   const headline = {
-    waiting: `The run scheduled for ${when} is waiting for these problems to clear (to stop waiting: proxroll cancel):`,
-    interrupted: `The run scheduled for ${when} did not start, because the service stopped while waiting for these problems to clear (to start now: proxroll run):`,
+    waiting: rich`The run scheduled for ${when} is waiting for these problems to clear (to stop waiting: ${cmd`proxroll cancel`}):`,
+    interrupted: rich`The run scheduled for ${when} did not start, because the service stopped while waiting for these problems to clear (to start now: ${cmd`proxroll run`}):`,
     refused: `The start ${trigger === 'timer' ? 'by the timer ' : ''}on ${when} was refused:`,
   }[state];
   const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [

@@ -85,10 +85,10 @@ function formatOverview(
   earlierRuns: readonly RunState[],
 ): readonly string[] {
   if (state.phase === 'finished' || state.phase === 'abandoned') return [];
-  const activity = formatCurrentRunActivity(state, nowMs);
-  if (rows.length === 0) return [String(activity)];
+  const activity = String(formatCurrentRunActivity(state, nowMs));
+  if (rows.length === 0) return [activity];
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
-  return [String(activity), formatRunProgress(progress), ...(state.phase === 'running' ? [formatEstimatedRunEndTime(progress)] : [])];
+  return [activity, formatRunProgress(progress), ...(state.phase === 'running' ? [formatEstimatedRunEndTime(progress)] : [])];
 }
 
 function formatHeader(state: RunState, nowMs: number, width: number, colourize: TextColourizer): string {

@@ -3,7 +3,7 @@ import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { StepProgress } from '../../model/run/progress.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { toSingleLine, toSingleLineText } from '../../model/text/untrusted-text.ts';
 import { getDurationExcludingPausesMs } from '../../model/time/active-duration.ts';
 import { propertiesByStepKind } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, isMachineStep } from '../../model/plan/step.ts';
@@ -129,7 +129,7 @@ export function formatCurrentRunActivity(state: RunState, nowMs: number): RichTe
   const [first] = inFlight;
   if (first === undefined) return 'checking the cluster';
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
-  if (doing.length > 0) return toSingleLine(String(joinText(doing, '; ')));
+  if (doing.length > 0) return toSingleLineText(joinText(doing, '; '));
   const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
   const where = [...new Set(inFlight.map(({ step }) => step.node))].join(', ');
   return toSingleLine(

@@ -1,5 +1,6 @@
 /** Finds what a run or a schedule would repeat below the open problems. This only affects the layout: JSON and reports have it all. */
 import type { MachineProblem } from '../../model/records/open-problems.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 /** Returns true if an open problem describes how the machine's turn in this run has ended. */
 export function isTurnReported(problems: readonly MachineProblem[], subject: string, run: string): boolean {
@@ -12,7 +13,8 @@ export function isSkipReported(problems: readonly MachineProblem[], subject: str
 }
 
 /** A machine with an open problem can have other warnings, so only those that share its words are repetitions. */
-export function isNoteReported(problems: readonly MachineProblem[], subject: string, note: string): boolean {
+export function isNoteReported(problems: readonly MachineProblem[], subject: string, warning: RichText): boolean {
+  const note = String(warning);
   const toCause = (text: string): string => text.replace(`${subject} `, '').replace(/^it /, '');
   return problems.some(
     ({ machine, summary, evidence = '' }) =>

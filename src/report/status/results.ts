@@ -35,7 +35,7 @@ import { getRunOutcome, getTurnOutcome, wasReturnedToService, wasTurnSkipped } f
 import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
-import { joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -436,9 +436,9 @@ function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps
 const maxSettingsLength = 320;
 
 /** Formats the settings that differ from their defaults, for example `non-default settings: reboot: always; windows: [sat 04:00-08:00]`. */
-export function formatChangedSettings(settings: readonly string[]): string {
+export function formatChangedSettings(settings: readonly string[]): RichText {
   if (settings.length === 0) return 'all settings are at their defaults';
   const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
   const more = settings.length - shown.length;
-  return `non-default settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more (see proxroll config show)`}`;
+  return rich`non-default settings: ${shown.join('; ')}${more === 0 ? '' : rich`; and ${more} more (see ${cmd`proxroll config show`})`}`;
 }

@@ -27,7 +27,7 @@ export interface ScheduleProblem {
     | 'stale'
     | 'not patched'
     | 'left out';
-  readonly text: string;
+  readonly text: RichText;
   readonly advice: RichText;
 }
 
@@ -125,9 +125,9 @@ function summarizeUnpatched(
   if (first === undefined) return [];
   const formatNames = (some: readonly UnpatchedMachine[]): string => formatTruncatedList(some.map(({ subject }) => subject));
   if (maxReasons === 0) return [{ kind, text: `for other reasons: ${formatNames(machines)}`, advice: '' }];
-  const alike = more.filter(({ why }) => why === first.why);
-  const others = more.filter(({ why }) => why !== first.why);
-  const text = `${first.subject}: ${first.why}${alike.length === 0 ? '' : `; also ${formatNames(alike)}`}`;
+  const alike = more.filter(({ why }) => String(why) === String(first.why));
+  const others = more.filter(({ why }) => String(why) !== String(first.why));
+  const text = rich`${first.subject}: ${first.why}${alike.length === 0 ? '' : `; also ${formatNames(alike)}`}`;
   return [{ kind, text, advice: kind === 'not patched' ? (first.remedy ?? '') : '' }, ...summarizeUnpatched(kind, others, maxReasons - 1)];
 }
 
@@ -140,7 +140,7 @@ export function formatScheduleStatus(
   open: readonly MachineProblem[] = [],
 ): string {
   const { name, queuedSinceMs, nextRunAtMs, lastRun, lastSuccessAtMs, requiresApproval, approval } = status;
-  const line = (label: string, text: string) => wrapWithIndent(`  ${label}: `, text, width);
+  const line = (label: string, text: RichText) => wrapWithIndent(`  ${label}: `, text, width);
   const advice = (text: RichText) => (text === '' ? [] : wrapWithIndent('    next: ', text, width));
   const withoutNextRun = isTimerKnown ? 'not scheduled' : 'unknown';
   const missingApproval =

@@ -11,7 +11,7 @@ import { formatGuestDowntimes } from '../run-report/guest-downtime.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTemporaryChanges, buildTemporaryChangesJson } from './temporary-changes.ts';
 import { buildMachineStatusRows, listEvacuationMoves, listMachineOutcomes, type MachineStatusRow } from './machine-rows.ts';
-import { truncateToWidth, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { truncateToWidth, wrapSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
 import {
   listGuestsStoppedByRun,
@@ -37,6 +37,7 @@ import type { RunOutcome } from '../../model/run/outcome.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { isNoteReported, isSkipReported, isTurnReported } from './repeated-problems.ts';
 import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../model/plan/skip-causes.ts';
 
 /** With at least this many open problems, an ended run lists only the other machines. `proxroll report` has them all. */
 const minProblemsForBriefRun = 3;
@@ -83,7 +84,7 @@ export function formatRunStatus(
     ]),
     ...formatTitledBlock(
       'not planned',
-      skipped.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, nameWidth)}`, why, width)),
+      skipped.flatMap((skip) => wrapWithIndent(`  ${padToWidth(skip.subject, nameWidth)}`, formatSkipReason(skip), width)),
     ),
     ...formatClosingNotes(state, problems, width),
     ...formatTitledBlock(
@@ -116,7 +117,7 @@ function formatProgressLines(
 ): readonly string[] {
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
   return [formatRunProgress(progress), formatCurrentRunActivity(state, nowMs), formatEstimatedRunEndTime(progress)].flatMap((text) =>
-    wrapWithIndent('  ', text, width),
+    wrapSentence('  ', text, width),
   );
 }
 
@@ -124,7 +125,7 @@ function formatProgressLines(
 function formatClosingNotes(state: RunState, problems: readonly MachineProblem[], width: number): readonly string[] {
   const skippedMachines = listSkippedMachines(state).filter(({ subject }) => problems.every(({ machine }) => machine !== subject));
   const upToDate = formatUpToDateMachines({ skippedMachines });
-  const unhealthy = (state.unhealthy ?? []).filter(({ subject, problem }) => !isNoteReported(problems, subject, String(problem)));
+  const unhealthy = (state.unhealthy ?? []).filter(({ subject, problem }) => !isNoteReported(problems, subject, problem));
   const texts = [
     ...(upToDate === '' ? [] : [upToDate]),
     ...listSkippedUpdatesOfPlannedMachines(state.plan).map(({ subject, why }) => `${subject}: ${why}`),
@@ -158,7 +159,7 @@ function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number,
     const result = getMachineResult(row, state);
     const remaining = isTurnReported(problems, row.node, state.run)
       ? []
-      : result.remaining.filter((note) => !isNoteReported(problems, row.node, String(note)));
+      : result.remaining.filter((note) => !isNoteReported(problems, row.node, note));
     const pointer = remaining.length < result.remaining.length ? ['see its open problem'] : [];
     return formatMachineResult({ ...result, remaining: [...remaining, ...pointer] }, row.tookMs);
   }

@@ -2,6 +2,7 @@
 import { wrapWithIndent, wrapText } from './text-layout.ts';
 import { createColourizer } from './terminal.ts';
 import { getDisplayWidth, padToWidth } from './text-width.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export interface TextTableColumn {
   readonly title: string;
@@ -14,7 +15,7 @@ export interface TextTableColumn {
 export interface TextTableRow {
   readonly cells: readonly string[];
   /** Advice that is printed below the row, across the full width of the table. */
-  readonly footnote?: string;
+  readonly footnote?: RichText;
 }
 
 const gap = 2;

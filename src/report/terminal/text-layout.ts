@@ -38,6 +38,12 @@ export function wrapText(text: RichText, width: number): readonly string[] {
   return lines;
 }
 
+/** Wraps a sentence with a hanging indent. Its commands stay in its lines. */
+export function wrapSentence(prefix: string, text: RichText, width: number): readonly string[] {
+  const indent = ' '.repeat(getDisplayWidth(prefix));
+  return wrapText(text, Math.max(20, width - indent.length)).map((line, index) => `${index === 0 ? prefix : indent}${line}`);
+}
+
 /**
  * Wraps text with a hanging indent: the first line starts with `prefix`, and the others are indented by its width. Each command has a
  * line of its own, with nothing on it that a shell would not accept.

@@ -81,7 +81,7 @@ function listFacts({
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
     ['last patched', lastPatchedAtMs === undefined ? neverPatched : formatDateTime(lastPatchedAtMs)],
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
-    ['next run', skipReason === undefined ? included : `skips it: ${skipReason.why}`],
+    ['next run', skipReason === undefined ? included : rich`skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
     ['fix', skipReason === undefined || isNoteReported(problems, row.title, skipReason.why) ? '' : (skipReason.fix ?? '')],

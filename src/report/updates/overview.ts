@@ -15,7 +15,7 @@ import { formatDuration, formatShortList, pluralize } from '../../model/text/for
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTable, type TextTableColumn } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
-import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatTitledBlock, wrapSentence, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
 import { formatUndrainCommand } from '../status/drain-status.ts';
 import { describeKernelPin, formatKernelPinAge } from '../../model/kernels/kernel-pin.ts';
@@ -27,7 +27,7 @@ import { getProblemLabel } from '../status/open-problems.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { formatGuestReleaseCheck, oldRelease } from '../../model/cluster/supported-upgrade.ts';
-import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
@@ -38,7 +38,7 @@ export function formatInventorySummary(
 ): string {
   if (!stored.known) return formatHeadline(`unknown, because ${stored.why}`, 'yellow', options).join('\n');
   const assessment = assessInventory(stored.value, nowMs, problems);
-  return formatSummary(stored.value, assessment, nowMs, options, ' Details: proxroll updates').join('\n');
+  return formatSummary(stored.value, assessment, nowMs, options, rich` Details: ${cmd`proxroll updates`}`).join('\n');
 }
 
 /** A narrow terminal loses the columns that `proxroll updates NAME` also shows. */
@@ -64,7 +64,7 @@ export function formatInventoryOverview(
   const notes = assessment.rows.flatMap((assessed) => {
     const { enrolled, name, title, drainedSinceMs } = assessed.row;
     const drainNote = drainedSinceMs === undefined ? '' : formatDrainNote(name, drainedSinceMs);
-    const texts = enrolled ? [drainNote, listRowNotes(assessed).join('; ')] : [];
+    const texts = enrolled ? [drainNote, joinText(listRowNotes(assessed), '; ')] : [];
     return texts.flatMap((text) => (text === '' ? [] : wrapWithIndent(`  ${title}: `, text, width)));
   });
   const hasUnclassified = assessment.totals.updates.unclassified > 0;
@@ -79,7 +79,7 @@ export function formatInventoryOverview(
       : []),
     'List the packages of one machine: proxroll updates NAME',
     ...(inventory.rows.some(hasGuidedUpgrade)
-      ? wrapWithIndent('', rich`Prepare a guest for Debian 13: ${formatGuestReleaseCheck('GUEST')}`, width)
+      ? wrapSentence('', rich`Prepare a guest for Debian 13: ${formatGuestReleaseCheck('GUEST')}`, width)
       : []),
     '',
   ].join('\n');
@@ -94,7 +94,7 @@ function formatSummary(
   { status, totals, rows: assessed, problems: open }: InventoryAssessment,
   nowMs: number,
   options: TextOutputOptions,
-  hint = '',
+  hint: RichText = '',
 ): readonly string[] {
   const { updates, enrolled, notEnrolled, unknown, outOfSupport, needRestart, skipped } = totals;
   const countMachines = (count: number, what: string) => (count === 0 ? [] : [`${pluralize(count, 'machine')} ${what}`]);
@@ -131,7 +131,7 @@ function formatSummary(
     : status === 'needs-repair' || status === 'got-worse' || outOfSupport > 0 || updates.security > 0
       ? 'red'
       : 'yellow';
-  return formatHeadline(`${verdict}. ${formatCheckAge(refreshedAtMs, assessed, nowMs)}${others}${hint}`, colour, options);
+  return formatHeadline(rich`${verdict}. ${formatCheckAge(refreshedAtMs, assessed, nowMs)}${others}${hint}`, colour, options);
 }
 
 /** A refresh itself takes a few minutes, so a smaller difference is not worth mentioning. */
@@ -147,8 +147,8 @@ function formatCheckAge(refreshedAtMs: number, rows: readonly AssessedRow[], now
   return `Checked ${formatAge(refreshedAtMs, nowMs)} ago${lag}.`;
 }
 
-function formatHeadline(text: string, colour: TerminalColour, options: TextOutputOptions): readonly string[] {
-  const [first = '', ...rest] = wrapWithIndent('Updates: ', text, options.width);
+function formatHeadline(text: RichText, colour: TerminalColour, options: TextOutputOptions): readonly string[] {
+  const [first = '', ...rest] = wrapSentence('Updates: ', text, options.width);
   return [first.replace('Updates', createColourizer(options.colour)(colour, 'Updates')), ...rest];
 }
 
@@ -191,14 +191,15 @@ function listRowNotes({
   lastKnownCounts,
   kernelPin,
   problems = [],
-}: AssessedRow): readonly string[] {
+}: AssessedRow): readonly RichText[] {
   const { release, reading, skipReason, drainedSinceMs } = row;
   const securitySinceMs = lastKnownCounts?.securitySinceMs;
   const leftOut = reading?.updates.filter(({ skippedByConfig }) => skippedByConfig).length ?? 0;
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [`${label}: ${formatShortList(names)}`];
   const isSkipExplained =
-    skipReason !== undefined && (whyUnknown?.endsWith(skipReason.why) === true || isNoteReported(problems, row.title, skipReason.why));
+    skipReason !== undefined &&
+    (whyUnknown?.endsWith(String(skipReason.why)) === true || isNoteReported(problems, row.title, skipReason.why));
   return [
     ...(row.worsening === undefined || problems.some(({ kind }) => isWorsening(kind)) ? [] : [describeWorsening(row.worsening)]),
     ...(isOutOfSupport ? [`support for ${release?.name} ended ${formatSupportEnd(release ?? {})}`] : []),
@@ -217,7 +218,7 @@ function listRowNotes({
     ...(isUnscheduled(row) ? ['no schedule patches it'] : []),
     ...(skipReason === undefined || drainedSinceMs !== undefined
       ? []
-      : [`the next run will skip it${isSkipExplained ? '' : ` (${skipReason.why})`}`]),
+      : [rich`the next run will skip it${isSkipExplained ? '' : rich` (${skipReason.why})`}`]),
   ];
 }
 

@@ -2,6 +2,7 @@
 import { pluralize } from '../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'live' | 'neutral';
 
@@ -46,7 +47,7 @@ export function renderTiles(kind: 'figures' | 'phrases', tiles: readonly Tile[])
 }
 
 /** Renders a secondary line, or nothing if there is no text. */
-export function renderSmall(text: string | undefined): SafeHtml {
+export function renderSmall(text: RichText | undefined): SafeHtml {
   return text === undefined || text === '' ? emptyHtml : markup`<small>${text}</small>`;
 }
 

@@ -18,12 +18,13 @@ import { canEvacuateWithPolicy, listFeasibleGuestPolicies } from '../placement/p
 import { searchMovesForNodePlans } from './guest-moves.ts';
 import { getDrainScope } from '../../../model/plan/drain-scope.ts';
 import { orderNodesByVersions } from './version-order.ts';
-import { joinText, type RichText } from '../../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../../model/plan/skip-causes.ts';
+import { joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface SkippedNodeOrGuestExplanation {
   /** The node or guest that the reason is about. */
   readonly subject: string;
-  readonly why: string;
+  readonly why: RichText;
   /** The change that would remove the obstacle, or an empty string if no change is needed. */
   readonly remedy: RichText;
 }
@@ -97,7 +98,7 @@ function explainWhyGuestStays(
     return [
       {
         subject: title,
-        why: `the guest is not migrated, because ${guest.node} is skipped: ${left?.why ?? 'the node is not part of the plan'}`,
+        why: rich`the guest is not migrated, because ${guest.node} is skipped: ${left === undefined ? 'the node is not part of the plan' : formatSkipReason(left)}`,
         remedy: '',
       },
     ];
@@ -142,7 +143,7 @@ function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, c
 }
 
 function explainSkippedMachines({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
-  return skippedMachines.map(({ subject, why, remedy = '' }) => ({ subject, why, remedy }));
+  return skippedMachines.map(({ subject, remedy = '', ...reason }) => ({ subject, why: formatSkipReason(reason), remedy }));
 }
 
 /** The maximum number of guests, smallest first, for which we test whether shutting the guest down would resolve a memory shortage. */

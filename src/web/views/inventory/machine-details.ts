@@ -16,7 +16,7 @@ import { describeKernelPin, formatUnpinAdvice } from '../../../model/kernels/ker
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { renderProblemCards } from './open-problems.ts';
 import { isWorsening } from '../../../model/records/machine-record.ts';
-import { rich, type RichText } from '../../../model/text/rich-text.ts';
+import { joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export function renderMachineDetails(
   assessed: AssessedRow,
@@ -60,7 +60,7 @@ function listFacts(
   const listPackages = (label: string, names: readonly string[] = []) =>
     names.length === 0 ? [] : [[label, `${pluralize(names.length, 'package')}${isRestricted ? '' : `: ${names.join(', ')}`}`] as const];
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
-  const skipped = skipReason && `skipped: ${[skipReason.why, skipReason.fix].filter(Boolean).join('; next: ')}`;
+  const skipped = skipReason && rich`skipped: ${joinText([skipReason.why, skipReason.fix ?? ''].filter(Boolean), '; next: ')}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : rich`, but not restarted for this${isRestricted ? '' : rich`; next: ${advice}`}`;
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;

@@ -1,6 +1,6 @@
 /** Renders the open problems of the machines. */
 import { omitRepeatedProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
-import { renderAdviceParts, renderAdvice } from '../../../report/html/advice.ts';
+import { renderAdviceParts } from '../../../report/html/advice.ts';
 import { emptyHtml, markup, type SafeHtml } from '../../../report/html/markup.ts';
 import { findNewEvidence, formatProblemCause, formatProblemTitle, splitProblemAdvice } from '../../../report/status/open-problems.ts';
 import type { AccountPermissions } from '../../auth/permissions.ts';
@@ -29,7 +29,7 @@ function renderCard(problem: MachineProblem, nowMs: number): SafeHtml {
   const { first, rest } = splitProblemAdvice(problem);
   const evidence = findNewEvidence(problem);
   return markup`<div class="note ${getProblemTone(problem)}"><b>${formatProblemTitle(problem, nowMs)}</b>
-    <p>${renderAdvice(formatProblemCause(problem))}</p>
+    <p>${formatProblemCause(problem)}</p>
     ${evidence === undefined ? emptyHtml : markup`<p>Now: ${evidence}</p>`}
     ${first.length === 0 ? emptyHtml : markup`<p>Next: ${renderAdviceParts(first)}</p>`}
     ${rest.length === 0 ? emptyHtml : markup`<details class="fold"><summary>More steps</summary><p>${renderAdviceParts(rest)}</p></details>`}</div>`;

@@ -31,6 +31,7 @@ import { endedWorkloadsLabel, formatEndedWorkloads } from '../../../model/health
 import { backupJobsLabel, formatBackupJob } from '../../../model/guests/backup-job.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { rich } from '../../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../../model/plan/skip-causes.ts';
 
 const maxListedGuests = 3;
 
@@ -140,7 +141,7 @@ export function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeH
       'Skipped',
       skippedMachines.map((skipped) => ({
         node: skipped.subject,
-        facts: [skipped.why, ...listSkipRemedies(skipped).map((remedy) => rich`next: ${remedy}`)],
+        facts: [formatSkipReason(skipped), ...listSkipRemedies(skipped).map((remedy) => rich`next: ${remedy}`)],
       })),
     )}
     ${migrations.length === 0 ? emptyHtml : markup`<h2>Migrations</h2>${migrations}`}`;
