@@ -15,6 +15,7 @@ import {
 } from '../../core/lenient-json.ts';
 import { isSharedStorageType, pveshGetCommand } from '../pvesh.ts';
 import type { Query } from '../../core/query.ts';
+import { memberNameSchema } from './member-name.ts';
 
 export interface ClusterResources {
   readonly guests: readonly GuestResource[];
@@ -41,7 +42,7 @@ export interface NodeResource extends Omit<PvestatdNodeStatus, 'writtenAtS'> {
 const guestSchema = z.object({
   type: z.enum(['qemu', 'lxc']),
   vmid: lenientNumberSchema,
-  node: z.string().min(1),
+  node: memberNameSchema,
   name: optionalJsonField(lenientStringSchema),
   status: optionalJsonField(z.string()),
   maxmem: optionalJsonField(lenientNumberSchema),
@@ -55,7 +56,7 @@ const guestSchema = z.object({
 
 const nodeSchema = z.object({
   type: z.literal('node'),
-  node: z.string().min(1),
+  node: memberNameSchema,
   status: optionalJsonField(z.string()),
   mem: optionalJsonField(lenientNumberSchema),
   maxmem: optionalJsonField(lenientNumberSchema),
@@ -65,7 +66,7 @@ const nodeSchema = z.object({
 
 const storageSchema = z.object({
   type: z.literal('storage'),
-  node: z.string().min(1),
+  node: memberNameSchema,
   storage: lenientStringSchema,
   plugintype: optionalJsonField(z.string()),
   shared: optionalJsonField(lenientBooleanSchema),

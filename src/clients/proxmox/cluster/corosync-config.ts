@@ -5,6 +5,7 @@
 import type { CorosyncConfigFacts, CorosyncFile } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { rawQuery, listProgramStderrLines, createUnparsableOutputError, type Query } from '../../core/query.ts';
+import { memberNameSchema } from './member-name.ts';
 
 const clusterFilePath = '/etc/pve/corosync.conf';
 const localFilePath = '/etc/corosync/corosync.conf';
@@ -119,7 +120,8 @@ function parseNodeSections(
   return [...text.matchAll(/^[ \t]*node\s*\{([^{}]*)\}/gm)]
     .map(([, body = '']) => {
       // A hand-written corosync.conf may omit node names. Proxmox VE then uses the node's address as its name.
-      const [name, id] = [findValue(body, 'name') ?? findValue(body, 'ring0_addr'), findValue(body, 'nodeid')];
+      const name = memberNameSchema.safeParse(findValue(body, 'name') ?? findValue(body, 'ring0_addr')).data;
+      const id = findValue(body, 'nodeid');
       if (name === undefined || id === undefined || !/^\d+$/.test(id)) throw createError();
       return { name, nodeId: Number(id), body };
     })

@@ -4,6 +4,7 @@ import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../core/command.ts';
 import { corosyncConfigQuery } from './corosync-config.ts';
+import { memberNameSchema } from './member-name.ts';
 import { lenientBooleanSchema, lenientNumberSchema, lenientStringSchema, jsonQuery, optionalJsonField } from '../../core/lenient-json.ts';
 import {
   runQuery,
@@ -37,9 +38,6 @@ export type ClusterMemberList =
 export type ClusterMember = Pick<NodeFacts, 'name' | 'nodeId' | 'online' | 'address'>;
 
 export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
-
-/** Advice puts the names of nodes into commands without quoting them. */
-const memberNameSchema = z.string().regex(/^\w[\w.-]*$/);
 
 const membersSchema = z.object({
   nodename: memberNameSchema,
@@ -115,7 +113,7 @@ export function groupGrepLinesByFile(stdout: string, source: CommandOutputOrigin
 }
 
 const vmlistSchema = z.object({
-  ids: z.record(z.string().regex(/^\d+$/), z.object({ node: z.string().min(1), type: z.enum(['qemu', 'lxc']) })),
+  ids: z.record(z.string().regex(/^\d+$/), z.object({ node: memberNameSchema, type: z.enum(['qemu', 'lxc']) })),
 });
 const vmlistCommand = readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.vmlist');
 
@@ -134,7 +132,7 @@ export interface VersionedGuest extends GuestLocation {
   readonly version: number;
 }
 
-const vmlistLinePattern = /^"(\d+)": \{ "node": "([^"/]+)", "type": "(qemu|lxc)", "version": (\d+) \}[,}]$/;
+const vmlistLinePattern = /^"(\d+)": \{ "node": "(\w[\w.-]*)", "type": "(qemu|lxc)", "version": (\d+) \}[,}]$/;
 
 /**
  * Lists the guests like `guestLocationsQuery`, with their versions. It runs at every poll, so it matches the lines that

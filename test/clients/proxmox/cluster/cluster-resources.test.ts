@@ -101,6 +101,8 @@ test('rejects an invalid row and names its position and field', () => {
     field: /^\[1\]\.vmid$/,
   });
   assertUnparsable(() => parsed(clusterResourcesQuery, '[{"type":"qemu","vmid":1}]'), { command, field: /^\[0\]\.node$/ });
+  for (const row of [{ type: 'node' }, { type: 'qemu', vmid: 1 }, { type: 'storage', storage: 'local' }])
+    assertUnparsable(() => parsed(clusterResourcesQuery, JSON.stringify([{ ...row, node: 'a;id' }])), { command, field: /^\[0\]\.node$/ });
   assertUnparsable(() => parsed(clusterResourcesQuery, '[{"node":"a"}]'), { command, field: /^\[0\]\.type$/ });
   assertUnparsable(() => parsed(clusterResourcesQuery, '[{"type":"node","node":"a"'), { command, field: /^the JSON$/ });
 });

@@ -76,6 +76,22 @@ test('does not treat a sudo warning as an error reading a file', () => {
   assert.throws(() => parsed(corosyncConfigQuery, '', { exitCode: 2 }), CommandFailedError);
 });
 
+test('accepts an IPv6 address in place of a name', () => {
+  const text = recorded.replace('    name: pve1\n', '').replace('10.99.0.11', 'fd00::11');
+  assert.equal(
+    parsed(corosyncConfigQuery, grepped(local, text), { exitCode: 2, stderr: missing(shared) }).local?.nodes[0]?.name,
+    'fd00::11',
+  );
+});
+
+test('rejects a node name that a shell would interpret', () => {
+  const text = grepped(shared, recorded.replace('name: pve1', 'name: pve1;id'));
+  assertUnparsable(() => parsed(corosyncConfigQuery, text, { exitCode: 2, stderr: missing(local) }), {
+    command,
+    field: /^\/etc\/pve\/corosync\.conf$/,
+  });
+});
+
 test('rejects a configuration without a version', () =>
   assertUnparsable(() => parsed(corosyncConfigQuery, grepped(shared, 'totem {\n}\n'), { exitCode: 2, stderr: missing(local) }), {
     command,
