@@ -27,7 +27,7 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
   },
   'lead-node': {
     label: 'waits for the lead node',
-    describeRemedy: (schedule) => rich`to install the kernel without waiting: ${cmd`proxroll run --now${formatScheduleOption(schedule)}`}`,
+    describeRemedy: adviseSkippingLeadNode,
   },
   'not-approved': { label: 'not approved', describeRemedy: adviseNewApproval },
   unavailable: { label: 'approved, but no longer available', describeRemedy: adviseNewApproval },
@@ -99,4 +99,8 @@ export function listPackageNotes(set: PackageSet): readonly string[] {
     ...listLeftOutUpdates(set),
     ...(replacements.length === 0 ? [] : [`replaces a rejected version: ${formatShortList(replacements)}`]),
   ];
+}
+
+export function adviseSkippingLeadNode(schedule: string | undefined, moreOptions = ''): RichText {
+  return rich`to install the kernel without waiting: ${cmd`proxroll run --now${formatScheduleOption(schedule)}${moreOptions}`}`;
 }

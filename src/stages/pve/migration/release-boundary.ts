@@ -57,7 +57,8 @@ export async function assertHaFailbackAllowed(node: string, context: RunContext,
   if (failbacks.length === 0) return;
   // The status and a cancelled run print the command that ends the maintenance, which must not be offered without its precondition.
   const precondition = describeFailbackRemedy(node, failbacks, cluster);
-  if (!context.state().temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.precondition === precondition))
+  const { temporaryChanges: recorded } = context.state();
+  if (!recorded.some((change) => change.kind === 'ha-maintenance' && String(change.precondition) === String(precondition)))
     await context.record({ type: 'change.made', change: { kind: 'ha-maintenance', node, precondition } });
   throw createFailbackPause(node, failbacks, precondition, cluster);
 }

@@ -173,7 +173,7 @@ function checkBackupServer({ installed }: NodeReleaseFacts): readonly ReleasePro
       check: 'release-packages',
       severity: 'warning',
       headline: `Proxmox Backup Server will be upgraded to ${newRelease.backupServerMajor} together with the node`,
-      evidence: `proxmox-backup-server is at ${version}, and ${releaseCheckCommand} does not cover it`,
+      evidence: `proxmox-backup-server is at ${version}, and ${String(releaseCheckCommand)} does not cover it`,
       advice: rich`run its own checklist first: ${cmd`pbs3to4 --full`}`,
     },
   ];

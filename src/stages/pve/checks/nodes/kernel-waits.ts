@@ -10,7 +10,7 @@ import {
 import type { HostFacts } from '../../../../model/cluster/node.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
-import { withholdingTexts } from '../../../../model/packages/rejection-text.ts';
+import { adviseSkippingLeadNode } from '../../../../model/packages/rejection-text.ts';
 import { formatScheduleOption } from '../../../../model/schedules/run-schedule.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import { formatDays, formatShortList, pluralize } from '../../../../model/text/format.ts';
@@ -69,14 +69,14 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
   // A name that does not exist is reported by the check of the configuration's names.
   if (trial === undefined || lead === undefined || hosts.length === 0 || scope.when !== 'start') return [];
   const subject = lead.name;
-  const skipAdvice = withholdingTexts['lead-node'].describeRemedy(config.spec?.schedule?.name);
+  const schedule = config.spec?.schedule?.name;
   if (trial.state === 'unknown')
     return {
       severity: 'warning',
       subject,
       headline: `no node gets a new kernel, because the lead node ${subject} ${lead.online ? 'cannot be inspected' : 'is off'}`,
       evidence: trial.why,
-      advice: rich`bring ${subject} back, or choose another lead_node; ${skipAdvice}`,
+      advice: rich`bring ${subject} back, or choose another lead_node; ${adviseSkippingLeadNode(schedule)}`,
     };
   const waiting = hosts.filter(({ node, facts }) => node !== subject && listKernelsWaitingForLead(facts).length > 0);
   const isExcluded = isNodeExcluded(config, subject);
@@ -109,7 +109,9 @@ export const checkLeadNode: PreflightCheck = ({ cluster, config, hosts, scope })
     headline: `${who} with kernel ${formatShortList(kernels)} until the lead node ${subject} has run it for ${pluralize(config.lead_days, 'day')}`,
     evidence: obstacle ?? describeProgress(subject, trial),
     advice:
-      obstacle === undefined ? '' : rich`${findReleaseHoldHint(lead) ?? `look into that on ${subject}`}${rollback}; ${skipAdvice}${accept}`,
+      obstacle === undefined
+        ? ''
+        : rich`${findReleaseHoldHint(lead) ?? `look into that on ${subject}`}${rollback}; ${adviseSkippingLeadNode(schedule, accept)}`,
   };
   return isExcluded ? [excluded, progress] : progress;
 };
