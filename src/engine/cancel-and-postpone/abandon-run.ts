@@ -144,7 +144,7 @@ async function recordEndOfRun(
   await runHooksAfterRun((cause.refused ?? cause.postponed) === undefined ? 'cancelled' : 'failed', context);
   const [nodes] = await Promise.all([context.runtime.stages.nodes.listFinalNodeProblems(context), removeFinishedUnits(context)]);
   const unhealthy = [...damaged, ...nodes];
-  for (const problem of unhealthy)
+  for (const problem of damaged)
     for (const cause of listProblemCauses(problem))
       await context.record({
         type: 'warned',
@@ -152,6 +152,7 @@ async function recordEndOfRun(
         headline: formatCauseWithoutAdvice(cause),
         advice: cause.advice ?? '',
       });
+  for (const { subject, problem } of nodes) await context.record({ type: 'warned', subject, headline: String(problem), advice: '' });
   await context.record({
     type: 'run.abandoned',
     outstanding: formatUnrevertedChanges(context.state().temporaryChanges, context.state()),

@@ -4,9 +4,13 @@
  */
 import { minLoopCrashes } from '../../model/health/workload.ts';
 
-export interface WatchSample {
+export interface WatchSubject {
   /** Such as `service nginx.service`. */
   readonly label: string;
+  readonly isPort?: boolean;
+}
+
+export interface WatchSample extends WatchSubject {
   readonly isUp: boolean;
   readonly restarts: number;
   /** How long it has been up. A port has no age, and is watched only once it has closed again. */
@@ -80,8 +84,10 @@ export function listUnsteady(histories: CrashHistories, atMs: number): readonly 
 }
 
 /** Lists what has crashed this often, and has not run steadily since. */
-export function listCrashing(histories: CrashHistories, atMs: number, minCrashes = minLoopCrashes): readonly string[] {
-  return listLabels(histories, (history) => countCrashes(history) >= minCrashes && !isSteady(history, atMs));
+export function listCrashing(histories: CrashHistories, atMs: number, minCrashes = minLoopCrashes): readonly WatchSubject[] {
+  return [...histories.values()].flatMap((history) =>
+    countCrashes(history) >= minCrashes && !isSteady(history, atMs) ? history.last : [],
+  );
 }
 
 /** Lists what has kept crashing for so long that more waiting is pointless. */
@@ -92,10 +98,6 @@ export function listCrashLoops(histories: CrashHistories): readonly string[] {
   });
 }
 
-export function isPortLabel(label: string): boolean {
-  return label.startsWith('port ');
-}
-
-export function describeCrashing(label: string): string {
-  return `${label} keeps ${isPortLabel(label) ? 'closing' : 'crashing'}`;
+export function describeCrashing({ label, isPort }: WatchSubject): string {
+  return `${label} keeps ${isPort === true ? 'closing' : 'crashing'}`;
 }

@@ -150,7 +150,9 @@ export function listFailures(workloads: readonly JudgedWorkload[]): readonly str
 }
 
 export function listCrashingSince(workloads: readonly JudgedWorkload[], sinceUpdateMs: number): readonly string[] {
-  return workloads.filter((judged) => keepsCrashing(judged, sinceUpdateMs)).map(({ subject }) => describeCrashing(formatWorkload(subject)));
+  return workloads
+    .filter((judged) => keepsCrashing(judged, sinceUpdateMs))
+    .map(({ subject }) => describeCrashing({ label: formatWorkload(subject) }));
 }
 
 /**

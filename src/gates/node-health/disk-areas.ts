@@ -35,12 +35,8 @@ function listUnhealthyPools(question: NodeHealthQuestion, { zfs }: NodeReadings)
   });
 }
 
-/**
- * Lists a pool's faults, such as `sdb3-UNAVAIL`, so that accepting one lost disk does not cover a second. The error counts in parentheses
- * are left out, because they keep rising on a disk that is already known to be faulty.
- */
-function listPoolFaults({ evidence }: ZfsPoolFacts): readonly string[] {
-  const faults = evidence.replaceAll(/ \([^()]*\)/g, '').split(', ');
+/** Lists a pool's faults, such as `sdb3-UNAVAIL`, so that accepting one lost disk does not cover a second. */
+function listPoolFaults({ faults }: ZfsPoolFacts): readonly string[] {
   return faults.map((fault) => fault.replaceAll(' ', '-'));
 }
 

@@ -315,6 +315,8 @@ export interface ZfsPoolFacts {
   readonly action: string;
   /** The faulty devices, such as `sdb3 UNAVAIL`, or the progress of the resilver. */
   readonly evidence: string;
+  /** The faulty devices without their error counts, which keep rising, and the clauses of ZFS's report of data errors. */
+  readonly faults: readonly string[];
 }
 
 /** Returns whether the ZFS pool still works but has lost redundancy. That makes a reboot risky, but not an update without a reboot. */

@@ -14,11 +14,11 @@ const [old, current] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const baseline = { bootId: 'a', failedUnits: [], activeServices: [], storages: [], degradedPools: [], kernelErrors: [] };
 const stored: KernelRecord = { node: 'pve3', kernel: current, run: 'first', stage: 'verified', bootId: 'b', companions: [], baseline };
 const kernel = (running: string): HostFacts['kernel'] => knownValue({ running, expected: running, pinned: false, installed: [running] });
-const degraded = (evidence = 'sdb UNAVAIL'): Partial<HostFacts> => ({
+const degraded = (faults = ['sdb UNAVAIL']): Partial<HostFacts> => ({
   zfs: knownValue({
     kind: 'unhealthy',
     text: '',
-    pools: [{ name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', evidence }],
+    pools: [{ name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', evidence: faults.join(', '), faults }],
   }),
 });
 
@@ -54,7 +54,7 @@ const table: readonly (readonly [title: string, earlier: Day, now: Day, expected
   ['a disk that has been lost all along', lostDisk, lostDisk, 'holds: pool'],
   ['a disk that was never seen to work', { pve3: { zfs: unknownValue('timeout') } }, lostDisk, 'holds: pool'],
   ['a disk that is missing after a reboot', {}, { pve3: { ...degraded(), bootId: knownValue('c') } }, 'holds: pool'],
-  ['two lost disks', {}, { pve3: degraded('sdb UNAVAIL, sdc UNAVAIL') }, 'holds: pool'],
+  ['two lost disks', {}, { pve3: degraded(['sdb UNAVAIL', 'sdc UNAVAIL']) }, 'holds: pool'],
   ['a lost disk on each of two nodes', {}, { ...lostDisk, pve2: degraded() }, 'holds: pool'],
   [
     'a lost disk with a kernel fault',

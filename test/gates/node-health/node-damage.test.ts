@@ -22,7 +22,15 @@ const withFailedCanary = (on: string) =>
   withTrials({ canaries: [{ node: on, vmid: 100, kind: 'qemu', package: 'qemu', version: '2', failure: 'no start', suspects: [] }] });
 const failure = { cause: 'errors', detail: 'a timeout' } as const;
 const withBridge = { bootId: 'a', failedUnits: [], activeServices: [], storages: [], links: ['vmbr7'] };
-const degradedPool = { name: 'tank', state: 'DEGRADED', condition: 'sick', status: '', action: '', evidence: 'sdb UNAVAIL' } as const;
+const degradedPool = {
+  name: 'tank',
+  state: 'DEGRADED',
+  condition: 'sick',
+  status: '',
+  action: '',
+  evidence: 'sdb UNAVAIL',
+  faults: ['sdb UNAVAIL'],
+} as const;
 const crashed = { bootFindings: { pve2: { unexplained: [{ bootId: 'a', endedAtMs: 0 }] } } };
 
 const rows: readonly (readonly [title: string, change: Partial<ClusterState>, isDamaged: boolean])[] = [

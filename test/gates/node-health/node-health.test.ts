@@ -59,8 +59,8 @@ function nfs(here: boolean | 'removed', elsewhere: boolean, content = ['images']
   return { observed: { storages: knownValue([storage('pve3', 'local'), ...own, row('pve1', elsewhere)]) } };
 }
 
-function pool(state: string, condition: ZfsPoolFacts['condition'], evidence = 'sdb UNAVAIL'): Change {
-  const pools = [{ name: 'tank', state, condition, status: '', action: '', evidence }];
+function pool(state: string, condition: ZfsPoolFacts['condition'], faults = ['sdb UNAVAIL']): Change {
+  const pools = [{ name: 'tank', state, condition, status: '', action: '', evidence: faults.join(', '), faults }];
   return { host: { zfs: knownValue({ kind: 'unhealthy', text: '', pools }) } };
 }
 
@@ -308,9 +308,9 @@ test('ignores missing bridges and VLANs that a guest had created', () =>
   ));
 
 test('identifies a degraded pool by its faulty devices, so that an acceptance does not cover a further one', () => {
-  const getNames = (evidence: string) => judge('rejoin', pool('DEGRADED', 'sick', evidence)).problems[0]?.key?.names;
+  const getNames = (...faults: string[]) => judge('rejoin', pool('DEGRADED', 'sick', faults)).problems[0]?.key?.names;
   assert.deepEqual(getNames('sdb UNAVAIL'), ['tank', 'sdb-UNAVAIL']);
-  assert.deepEqual(getNames('sdb UNAVAIL, sdc FAULTED (3 read, 9 write and 0 checksum errors)'), ['tank', 'sdb-UNAVAIL', 'sdc-FAULTED']);
+  assert.deepEqual(getNames('sdb UNAVAIL', 'sdc FAULTED'), ['tank', 'sdb-UNAVAIL', 'sdc-FAULTED']);
 });
 
 test('marks a resilver and a resync as healing', () => {

@@ -94,6 +94,7 @@ function withPools(...states: readonly (readonly [string, ZfsPoolFacts['conditio
   const action = "Replace the device using 'zpool replace'.";
   const pools = states.map(([state, condition], index) => ({
     name: `tank${index}`,
+    faults: [],
     state,
     condition,
     status: '',

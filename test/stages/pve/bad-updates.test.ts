@@ -9,6 +9,7 @@ import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import { readUpdateTrials } from '../../../src/stages/pve/discovery/kernels/update-trials.ts';
 import { runInlineScenario } from '../../engine/harness.ts';
 import { runProxrollAgent } from '../../sim/scenario-agent.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const intent = 'intent: A bad update must stop at one node\nworld: three-nodes\n';
 const run = (yaml: string) => runInlineScenario(`${intent}${yaml}`);
@@ -82,8 +83,11 @@ test('errors on the last node make the run unhealthy', async () => {
   assert.deepEqual(end?.type === 'run.finished' && end.unhealthy, [
     {
       subject: 'pve2',
-      problem:
-        'its kernel has logged new errors: eno1: Unit Hang; suspect: kernel 6.17.4-2-pve; to keep that kernel off all nodes: proxroll rollback pve2',
+      problem: rich`its kernel has logged new errors: eno1: Unit Hang; suspect: kernel 6.17.4-2-pve; to keep that kernel off all nodes: ${cmd`proxroll rollback pve2`}`,
+      causes: [
+        { code: 'remark', headline: 'its kernel has logged new errors: eno1: Unit Hang; suspect: kernel 6.17.4-2-pve' },
+        { code: 'remark', headline: '', advice: rich`to keep that kernel off all nodes: ${cmd`proxroll rollback pve2`}` },
+      ],
     },
   ]);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInlineScenario } from '../../engine/harness.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const [old, kernel] = ['6.14.11-4-pve', '6.14.11-5-pve'];
 
@@ -25,7 +26,11 @@ expect: { run: finished, nodes: { pve3: { kernel: ${old} } } }
     assert.deepEqual(end?.unhealthy, [
       {
         subject: 'pve3',
-        problem: `it has gone back to kernel ${old}; suspect: kernel ${kernel}; to keep that kernel off all nodes: proxroll rollback pve3`,
+        problem: rich`it has gone back to kernel ${old}; suspect: kernel ${kernel}; to keep that kernel off all nodes: ${cmd`proxroll rollback pve3`}`,
+        causes: [
+          { code: 'remark', headline: `it has gone back to kernel ${old}; suspect: kernel ${kernel}` },
+          { code: 'remark', headline: '', advice: rich`to keep that kernel off all nodes: ${cmd`proxroll rollback pve3`}` },
+        ],
       },
     ]);
   });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScenarioResult } from '../../../sim/scenario/runner.ts';
 import { runInlineScenario } from '../../engine/harness.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const run = (yaml: string) => runInlineScenario(`intent: A node that got worse must hold its update back\nworld: three-nodes\n${yaml}`);
 const regression = (fields: string) => `{ when: start, kernel: 6.17.4-2-pve, regression: ${fields} }`;
@@ -46,8 +47,11 @@ expect: { run: finished }`);
   assert.deepEqual(end?.type === 'run.finished' && end.unhealthy, [
     {
       subject: 'pve2',
-      problem:
-        'storage shared is not available on pve2; suspect: kernel 6.17.4-2-pve; to keep that kernel off all nodes: proxroll rollback pve2',
+      problem: rich`storage shared is not available on pve2; suspect: kernel 6.17.4-2-pve; to keep that kernel off all nodes: ${cmd`proxroll rollback pve2`}`,
+      causes: [
+        { code: 'remark', headline: 'storage shared is not available on pve2; suspect: kernel 6.17.4-2-pve' },
+        { code: 'remark', headline: '', advice: rich`to keep that kernel off all nodes: ${cmd`proxroll rollback pve2`}` },
+      ],
     },
   ]);
 });

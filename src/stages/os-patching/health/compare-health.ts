@@ -66,7 +66,10 @@ export function compareHealth(before: MachineHealthBaseline, now: MachineObserva
     notAutostarted: select('harmless'),
     lostShares: (before['bootShares'] ?? []).filter((path) => lists['mounts']?.includes(path) === false),
     workloads,
-    samples: [...workloads.flatMap(toSample), ...ports.map((port) => ({ label: `port ${port}`, isUp: isPortOpen(port), restarts: 0 }))],
+    samples: [
+      ...workloads.flatMap(toSample),
+      ...ports.map((port) => ({ label: `port ${port}`, isPort: true, isUp: isPortOpen(port), restarts: 0 })),
+    ],
   };
 }
 

@@ -4,7 +4,6 @@
  */
 import {
   describeCrashing,
-  isPortLabel,
   listCrashing,
   listCrashLoops,
   listUnsteady,
@@ -59,7 +58,7 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
   const settling = advanceSettling(last?.settling, sample, limitMs);
   const crashes = recordSamples(last?.crashes ?? new Map(), comparison.samples, atMs, startup.isBooting);
   const crashing = listCrashing(crashes, atMs);
-  const loops = atMs >= limitMs || isLastChance ? crashing : listCrashLoops(crashes);
+  const loops = atMs >= limitMs || isLastChance ? crashing.map(({ label }) => label) : listCrashLoops(crashes);
   const unproven = comparison.workloads.flatMap(({ before }) =>
     before && getBaselineCondition(before) === 'unproven' ? formatWorkload(before) : [],
   );
@@ -72,10 +71,10 @@ export function advanceVerdict(last: HealthVerdict | undefined, poll: HealthPoll
     settling,
     crashes,
   });
-  const backingOff = down.filter(isBackingOff).map(({ subject }) => formatWorkload(subject));
+  const backingOff = down.filter(isBackingOff).map(({ subject }) => ({ label: formatWorkload(subject) }));
   const evidence = [...problems, ...new Set([...crashing, ...backingOff].map(describeCrashing))];
   if (loops.some((label) => !unproven.includes(label))) {
-    const programs = crashing.filter((label) => !isPortLabel(label));
+    const programs = crashing.flatMap(({ label, isPort }) => (isPort === true ? [] : label));
     return conclude('broken', evidence, [
       ...(programs.length > 0 ? programs : loops).map((label) => `${label} is not running`),
       ...failed.map(describeDown),

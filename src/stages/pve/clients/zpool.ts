@@ -63,7 +63,8 @@ function parsePool(text: string): ZfsPoolFacts {
   const unhealthy = devices.filter(({ isHealthy }) => !isHealthy);
   // A group such as a mirror is degraded only because of its disks, so those disks are reported instead of the group.
   const disks = unhealthy.filter(({ isGroup }) => !isGroup);
-  const descriptions = (disks.length > 0 ? disks : unhealthy).map(({ description }) => description);
+  const reported = disks.length > 0 ? disks : unhealthy;
+  const dataErrors = /^No known/.test(field('errors')) ? [] : field('errors').split(', ');
   const state = field('state');
   const resilvers = /^resilver\b.* in progress/.test(field('scan'));
   const faulty = unhealthy.filter(({ isSpare }) => !isSpare);
@@ -76,7 +77,8 @@ function parsePool(text: string): ZfsPoolFacts {
     condition: resilvers && /^(ONLINE|DEGRADED)$/.test(state) ? 'healing' : isIntact ? intactCondition : 'sick',
     status: field('status'),
     action: field('action'),
-    evidence: resilvers ? field('scan') : [...descriptions, ...(/^No known/.test(field('errors')) ? [] : [field('errors')])].join(', '),
+    evidence: resilvers ? field('scan') : [...reported.map(({ description }) => description), ...dataErrors].join(', '),
+    faults: [...reported.map(({ nameAndState }) => nameAndState), ...dataErrors],
   };
 }
 
@@ -87,6 +89,7 @@ function parseFields(text: string): ReadonlyMap<string, string> {
 }
 
 interface PoolDevice {
+  readonly nameAndState: string;
   /** The device's name and state, and its error counts if there are any. */
   readonly description: string;
   readonly isHealthy: boolean;
@@ -118,6 +121,7 @@ function parseDevices(text: string): readonly PoolDevice[] {
     const isGroup = depth(lines[index + 1]) > depth(line);
     return [
       {
+        nameAndState: `${name} ${state}`,
         description: `${name} ${state}${hasErrors ? ` (${counts[0] ?? 0} read, ${counts[1] ?? 0} write and ${counts[2] ?? 0} checksum errors)` : ''}`,
         isHealthy: !hasErrors && /^(ONLINE|AVAIL)$/.test(state),
         isRepaired: !isGroup && state === 'ONLINE' && /^0 0 \d{1,3}$/.test(counts.join(' ')),

@@ -102,7 +102,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
         "Determine if the device needs to be replaced, and clear the errors\n\tusing 'zpool clear' or replace the device with 'zpool replace'.",
       rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0  3.14K'],
     },
-    { condition: 'sick', evidence: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)' },
+    { condition: 'sick', evidence: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)', faults: ['sdb3 ONLINE'] },
   ],
   [
     'a repaired checksum error leaves the pool usable',
@@ -127,7 +127,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       rows: mirror,
       errors: "2 data errors, use '-v' for a list",
     },
-    { condition: 'sick', evidence: "2 data errors, use '-v' for a list" },
+    { condition: 'sick', evidence: "2 data errors, use '-v' for a list", faults: ['2 data errors', "use '-v' for a list"] },
   ],
   [
     'a pool that is suspended is sick, whatever its devices say',
@@ -182,7 +182,7 @@ const cases: readonly (readonly [obligation: string, poolStatus: PoolStatus, exp
       action: "Attach the missing device and online it using 'zpool online'.",
       rows: [...mirror, 'cache', '  nvme0n1p2 UNAVAIL      0     0     0  cannot open', 'spares', '  sdc       FAULTED   corrupted data'],
     },
-    { condition: 'whole', evidence: 'nvme0n1p2 UNAVAIL, sdc FAULTED' },
+    { condition: 'whole', evidence: 'nvme0n1p2 UNAVAIL, sdc FAULTED', faults: ['nvme0n1p2 UNAVAIL', 'sdc FAULTED'] },
   ],
   [
     'but not without its log',

@@ -19,6 +19,7 @@ import { listKernelRecords, type KernelRecord } from '../../../../model/kernels/
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import { listAcceptedIds } from '../../../../model/run/acceptance.ts';
+import { formatCause, toRemark, type Cause } from '../../../../model/run/cause.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
 import type { HealthProblem } from '../../../../model/health/health.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
@@ -280,12 +281,12 @@ export async function listFinalNodeProblems(context: RunContext): Promise<readon
   )) {
     await logWarnings(judged.node, judged.verdict.warnings, context);
     await recordAcceptances(judged.node, context);
-    if (judged.verdict.problems.length > 0) reports.push({ subject: judged.node, problem: await reportProblems(judged, context) });
+    if (judged.verdict.problems.length > 0) reports.push(await reportProblems(judged, context));
   }
   return reports;
 }
 
-async function reportProblems(judged: JudgedNode, context: RunContext): Promise<RichText> {
+async function reportProblems(judged: JudgedNode, context: RunContext): Promise<HealthProblem> {
   const { node, newKernel, verdict } = judged;
   await recordKernelFailure(node, toKernelFailure(verdict.problems.filter(isLasting)), context);
   const texts = verdict.problems.map(({ headline, kernelErrors, isUnknown }) => {
@@ -293,6 +294,8 @@ async function reportProblems(judged: JudgedNode, context: RunContext): Promise<
     return isUnknown === true ? `it could not be checked (${headline})` : headline;
   });
   const isWorse = verdict.problems.some(({ isUnknown }) => isUnknown !== true);
-  const blame = [describeSuspects(judged, context), ...(newKernel === undefined ? [] : [formatKernelRollbackAdvice(newKernel)])];
-  return joinText([...new Set(texts), ...(isWorse ? blame : [])], '; ');
+  const problem = [...new Set(texts), ...(isWorse ? [describeSuspects(judged, context)] : [])].join('; ');
+  if (!isWorse || newKernel === undefined) return { subject: node, problem };
+  const causes: readonly Cause[] = [toRemark(problem), { code: 'remark', headline: '', advice: formatKernelRollbackAdvice(newKernel) }];
+  return { subject: node, problem: joinText(causes.map(formatCause), '; '), causes };
 }

@@ -117,7 +117,7 @@ const pools = (differs: Partial<ZfsPoolFacts>) =>
   knownValue({
     kind: 'unhealthy' as const,
     text: '',
-    pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', evidence: '', ...differs }],
+    pools: [{ name: 'rpool', state: 'ONLINE', condition: 'sick' as const, status: '', action: '', evidence: '', faults: [], ...differs }],
   });
 testCheck('zfs', [
   ['no ZFS is fine', { cluster: clusterState() }, 'nothing'],

@@ -102,7 +102,16 @@ testFindings('storages', [
 const staysUp = { pending: knownValue(packageSet('vim')) };
 function withPool(pool: Partial<ZfsPoolFacts>, facts: Partial<HostFacts> = {}): CheckInput {
   const pools = [
-    { name: 'tank', state: 'ONLINE', condition: 'sick', status: 'Status.', action: 'Act. Now.', evidence: 'sdb', ...pool } as const,
+    {
+      name: 'tank',
+      state: 'ONLINE',
+      condition: 'sick',
+      status: 'Status.',
+      action: 'Act. Now.',
+      evidence: 'sdb',
+      faults: [],
+      ...pool,
+    } as const,
   ];
   return clusterWithNodeFacts({ zfs: knownValue({ kind: 'unhealthy', text: '', pools }), ...facts });
 }
