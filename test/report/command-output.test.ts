@@ -23,6 +23,7 @@ import {
   type TimedEvent,
 } from './run-fixtures.ts';
 import { formatFindingLogLines, formatFullRunLog } from '../../src/logging/run-log.ts';
+import { cmd, rich } from '../../src/model/text/rich-text.ts';
 
 const plain = { width: 80, colour: false };
 
@@ -39,7 +40,7 @@ const findings: readonly Finding[] = [
     subject: 'pve2',
     headline: 'the root file system is nearly full',
     evidence: '88 % used, the limit is 90 %',
-    advice: 'apt-get autoremove on pve2',
+    advice: rich`${cmd`apt-get autoremove`} on pve2`,
   },
   {
     check: 'quorum',

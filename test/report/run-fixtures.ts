@@ -5,6 +5,7 @@ import type { GuestEvacuation, Plan, NodePlan } from '../../src/model/plan/plan.
 import { buildNodeStepId, type Step, type NodeStepKind } from '../../src/model/plan/step.ts';
 import type { RunState } from '../../src/engine/journal/run-state.ts';
 import { replayJournalEntries } from '../../src/engine/journal/run-state-reducer.ts';
+import { cmd, rich } from '../../src/model/text/rich-text.ts';
 
 process.env['TZ'] = 'UTC';
 
@@ -134,7 +135,7 @@ export const untilPaused: readonly TimedEvent[] = [
       code: 'rejoin.deadline',
       headline: 'pve2 has not rejoined the cluster',
       evidence: '2 of 3 members present after 20 min',
-      advice: 'look at the console of pve2, then: proxroll resume',
+      advice: rich`look at the console of pve2, then: ${cmd`proxroll resume`}`,
     },
   ],
 ];
@@ -153,7 +154,12 @@ export const untilFinished: readonly TimedEvent[] = [
   [400, { type: 'node.done', node: 'pve2', packages: 2, rebooted: true, left: [] }],
   [
     401,
-    { type: 'warned', subject: 'pve1', headline: 'postfix.service has failed since the upgrade', advice: 'journalctl -u postfix on pve1' },
+    {
+      type: 'warned',
+      subject: 'pve1',
+      headline: 'postfix.service has failed since the upgrade',
+      advice: rich`${cmd`journalctl -u postfix`} on pve1`,
+    },
   ],
   [
     402,

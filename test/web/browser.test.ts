@@ -11,6 +11,7 @@ import { startPageFixture, writeRun, type PageFixture } from './page-fixture.ts'
 import { launchBrowser, logIn, openTab } from './browser.ts';
 import { buildSampleInventory } from './sample-inventory.ts';
 import { administrator, auditor, noAccess, type Acl } from './fake-proxmox-login.ts';
+import { cmd } from '../../src/model/text/rich-text.ts';
 
 const skip = skipUnlessInstalled('chromium');
 let shared: Browser | undefined;
@@ -133,7 +134,7 @@ test('every view is accessible on a phone in dark mode and on a desktop', { skip
         subject: 'pve2',
         headline: 'its disk is nearly full',
         evidence: '88 %',
-        advice: 'apt-get clean',
+        advice: cmd`apt-get clean`,
       },
     ]);
     await judge('/plan');

@@ -16,11 +16,9 @@ import { withholdingTexts } from '../../model/packages/rejection-text.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { maxReasonLength, toSingleLine, toSingleLineText } from '../../model/text/untrusted-text.ts';
 import { addCommandRanges, richTextSchema } from '../../model/text/command-ranges.ts';
-import { replaceInText } from '../../model/text/rich-text.ts';
 
 /** Much of the text comes from guests, so it is sanitized before it can reach a terminal. */
 const text = z.string().transform((value) => toSingleLine(value, maxReasonLength));
-const richText = richTextSchema.transform((value) => replaceInText(value, (words) => toSingleLine(words, maxReasonLength)));
 /** Advice that is cut loses its marks, so that no part of a command is offered. */
 const advice = richTextSchema.transform((value) =>
   String(value).length > maxReasonLength ? toSingleLine(String(value), maxReasonLength) : toSingleLineText(value),
@@ -102,7 +100,7 @@ const rowSchema = z.object({
     .object({ kernel: text, suspects: z.array(text), findings: z.array(z.object({ id: text, summary: text })), holdsKernel: z.boolean() })
     .exactOptional(),
   schedules: z.array(text).exactOptional(),
-  skipReason: z.object({ why: richText, fix: advice.exactOptional() }).exactOptional(),
+  skipReason: z.object({ why: advice, fix: advice.exactOptional() }).exactOptional(),
   cveFixes: references,
 });
 

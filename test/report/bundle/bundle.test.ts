@@ -292,3 +292,11 @@ test('removes who rejected a version and why', () => {
   assert.doesNotMatch(text, /payroll|carol/);
   assert.match(text, /rejected: bash 5\.3 \(\[text \d+\]\)/);
 });
+
+test('filters the causes of a turn, and leaves out the positions of their commands', () => {
+  const causes = [{ code: 'restart.due', what: 'a restart is due', next: 'systemctl restart zorblax' }];
+  const stored = JSON.stringify({ causes, commandRanges: { 'causes.0.next': [[0, 25]] } });
+  const text = bundled([], { 'plan.json': stored }).files.find(({ path }) => path.endsWith('/plan.json'))?.text ?? '';
+  assert.match(text, /^\{"causes":\[\{"code":"restart.due","what":"a restart is due","next":"systemctl restart [^"]+"\}\]\}\n$/);
+  assert.doesNotMatch(text, /zorblax/);
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { RehearsalResult, RehearsalOutcome, RehearsalReport } from '../../../src/model/run/rehearsal.ts';
 import { buildRehearsalJson, formatRehearsalReport } from '../../../src/report/rehearsal/rehearsal.ts';
 import { at, plan } from '../run-fixtures.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const gib = 1024 ** 3;
 const plain = { width: 100, colour: false };
@@ -115,7 +116,7 @@ const paused: RehearsalOutcome = {
   step: 'pve/pve2/reboot',
   headline: 'pve2 has not come back from its reboot',
   evidence: 'no route to host',
-  advice: 'look at the console of pve2, then: proxroll resume',
+  advice: rich`look at the console of pve2, then: ${cmd`proxroll resume`}`,
 };
 
 const ends: readonly (readonly [end: RehearsalOutcome, text: string])[] = [

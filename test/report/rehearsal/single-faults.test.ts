@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InjectedFaultOutcome, RehearsalOutcome } from '../../../src/model/run/rehearsal.ts';
 import { formatFaultInjectionResults } from '../../../src/report/rehearsal/single-faults.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const plain = { width: 100, colour: false };
 
 function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], step: string, next: string): RehearsalOutcome {
-  return { kind: 'paused', code, step, headline: 'it stands', evidence: 'so', advice: `${next}, then: proxroll resume` };
+  return { kind: 'paused', code, step, headline: 'it stands', evidence: 'so', advice: rich`${next}, then: ${cmd`proxroll resume`}` };
 }
 
 function outcome(words: string, differs: Partial<InjectedFaultOutcome> & { readonly end: RehearsalOutcome }): InjectedFaultOutcome {
