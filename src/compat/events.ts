@@ -1,11 +1,11 @@
 import type { RunEvent, RunEventPayload } from '../model/run/event.ts';
-import { restoreCauses, restoreWaveCauses } from './turn-notes.ts';
+import { restoreCauses, restoreSkipCauses, restoreWaveCauses } from './turn-notes.ts';
 import { restoreNextWindow } from './window-pauses.ts';
 import { markUpToDateSkips, isOldUpToDateReason } from './up-to-date.ts';
 
 /** Adds the fields that an earlier release has stored only as part of a sentence. */
 export function upgradeEvent(event: RunEvent, warnings: readonly RunEventPayload<'warned'>[]): RunEvent {
-  if (event.type === 'plan.made') return { ...event, plan: markUpToDateSkips(event.plan) };
+  if (event.type === 'plan.made') return { ...event, plan: restoreSkipCauses(markUpToDateSkips(event.plan)) };
   if (event.type === 'node.done')
     return restoreCauses(event.left.map(String).some(isOldUpToDateReason) ? { ...event, upToDate: true } : event, warnings);
   if (event.type === 'steps.planned') return { ...event, ...restoreWaveCauses(event) };

@@ -5,6 +5,7 @@
 import type { RunEventPayload } from '../model/run/event.ts';
 import { toNoteFields, toRemark, type Cause, type TurnNotes, type CauseCode } from '../model/run/cause.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
+import type { Plan, SkippedMachine } from '../model/plan/plan.ts';
 import { markOldAdvice } from './old-advice.ts';
 
 type Warning = Pick<RunEventPayload<'warned'>, 'headline' | 'advice' | 'isDoubt'>;
@@ -32,6 +33,19 @@ export function restoreCauses<T extends TurnNotes>(notes: T, warnings: readonly 
   const causes: Cause[] = [];
   for (const note of notes.left.map(String)) causes.push(parseCopyNote(note, causes.at(-1)?.copy) ?? parseOldNote(note, warnings));
   return { ...notes, ...toNoteFields(causes) };
+}
+
+/** The reason for a skip may end with its remedy, which has always been stored apart too. */
+export function restoreSkipCauses(plan: Plan): Plan {
+  const restore = (skipped: SkippedMachine): SkippedMachine => {
+    const { why, causes, remedy } = skipped;
+    if (causes !== undefined || remedy === undefined) return skipped;
+    const ending = `; next: ${remedy}`;
+    return why.endsWith(ending)
+      ? { ...skipped, causes: [{ code: 'turn.skipped', headline: why.slice(0, -ending.length), advice: remedy }] }
+      : skipped;
+  };
+  return { ...plan, skippedMachines: plan.skippedMachines.map(restore) };
 }
 
 export function parseOldNote(note: string, warnings: readonly Warning[] = []): Cause {

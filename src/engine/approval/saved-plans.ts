@@ -11,6 +11,7 @@ import type { StateStore } from '../../ports/store.ts';
 import { findCounterAheadOfClock, getPlanCounter } from '../stored-runs/counter.ts';
 import { buildRunCliArguments, type RunRequest } from '../service-options/run-request.ts';
 import { listApprovedDigests } from './approval-file.ts';
+import { restoreSkipCauses } from '../../compat/turn-notes.ts';
 import { markUpToDateSkips } from '../../compat/up-to-date.ts';
 import { restoreCommands, addCommandRanges } from '../../model/text/command-ranges.ts';
 import { cmd, type RichText } from '../../model/text/rich-text.ts';
@@ -92,7 +93,7 @@ async function readPlan(
   if (text === undefined) return undefined;
   const stored = fromStored(restoreCommands(JSON.parse(text)), savedPlanLayout) as Plan & { readonly findings?: readonly Finding[] };
   const { findings, ...masked } = maskOldDocument(stored, text);
-  const plan = markUpToDateSkips(masked);
+  const plan = restoreSkipCauses(markUpToDateSkips(masked));
   return findings === undefined ? { plan } : { plan, findings };
 }
 
