@@ -8,7 +8,7 @@ import { formatDeleteSnapshotCommand } from '../../src/stages/os-patching/snapsh
 import { parsed } from '../clients/command-results.ts';
 
 test('quotes the name of a snapshot', () => {
-  assert.equal(formatDeleteSnapshotCommand({ kind: 'lxc', vmid: 110 }, 'old; reboot'), "pct delsnapshot 110 'old; reboot'");
+  assert.equal(String(formatDeleteSnapshotCommand({ kind: 'lxc', vmid: 110 }, 'old; reboot')), "pct delsnapshot 110 'old; reboot'");
 });
 
 test('quotes the volume of a backup', () => {

@@ -11,6 +11,7 @@ import {
 } from '../../../src/gates/admission/admission.ts';
 import type { Finding } from '../../../src/model/run/finding.ts';
 import { buildNodeStep, buildTestMachinePlan, buildTestNodePlan, buildPackageSet, buildTestPlan } from '../../builders/plans.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const minuteMs = 60_000;
 const timer = { kind: 'timer' } as const;
@@ -154,11 +155,11 @@ test('says how to approve, and what has changed since an approval', () => {
     subject: 'cluster',
     advice: 'review the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
   };
-  assert.deepEqual(decide({ config: approvedPlans, findings: [warning] }), {
+  assert.deepEqual(withPlainText(decide({ config: approvedPlans, findings: [warning] })), {
     kind: 'blocked',
     findings: [warning, { ...refusal, headline: 'no plan is approved for the timer', evidence: '' }],
   });
-  assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: fewerPackages } }), {
+  assert.deepEqual(withPlainText(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: fewerPackages } })), {
     kind: 'blocked',
     findings: [
       {

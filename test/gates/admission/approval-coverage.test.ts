@@ -18,6 +18,7 @@ import {
   buildTestPlan,
 } from '../../builders/plans.ts';
 import { withSpec } from '../../builders/run-spec.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const node = (changes: Partial<NodePlan>, ...kinds: readonly string[]): Plan =>
   buildTestPlan({ nodePlans: [buildTestNodePlan({ steps: kinds.map((kind) => buildNodeStep(kind)), ...changes })] });
@@ -130,13 +131,16 @@ test('skips a machine whose approved turn has grown, and keeps the others', () =
     pausing,
   );
   const why = 'its plan has changed since the approval: is rebooted; has further steps: agent';
-  assert.deepEqual([machines, skippedMachines], [[webWithAgent], [{ subject: 'ct 201 (dns)', why, remedy, lacksApproval: true }]]);
+  assert.deepEqual(withPlainText([machines, skippedMachines]), [
+    [webWithAgent],
+    [{ subject: 'ct 201 (dns)', why, remedy, lacksApproval: true }],
+  ]);
 });
 
 test('a further machine waits for the next approval', () => {
   const skip = { subject: 'vm 202 (web)', why: 'the approved plan does not patch it', isExpected: true, remedy, lacksApproval: true };
   for (const approved of [buildTestPlan(), guest({}, 'upgrade')]) {
-    assert.deepEqual(skipUnapprovedMachines(approved, afterWeb(approved), pausing).skippedMachines, [skip]);
+    assert.deepEqual(withPlainText(skipUnapprovedMachines(approved, afterWeb(approved), pausing).skippedMachines), [skip]);
     assert.equal(skipUnapprovedMachines(approved, approved, pausing), approved);
   }
 });
@@ -159,8 +163,10 @@ test('a node that would interrupt a further guest loses its reboot, and then its
   const reboot = { nodes: ['pve2'], skips: 'reboot', headline, evidence: '', advice: remedy } as const;
   const turn = { ...reboot, skips: 'node' } as const;
   assert.deepEqual(
-    [[], [reboot], [turn]].map((nodeLimits) =>
-      findUnapprovedNodeLimit(stoppingDb, { ...withSpec({ approval: { plan: approvedPlan } }), nodeLimits }),
+    withPlainText(
+      [[], [reboot], [turn]].map((nodeLimits) =>
+        findUnapprovedNodeLimit(stoppingDb, { ...withSpec({ approval: { plan: approvedPlan } }), nodeLimits }),
+      ),
     ),
     [reboot, turn, undefined],
   );

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findServiceInstallRefusal } from '../../../src/gates/admission/service-installation.ts';
 import type { ExecutableLocation, InstallationFacts, PathPermissions } from '../../../src/model/installation/installation-facts.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const programPath = '/opt/p/proxroll.mjs';
 const reinstall =
@@ -20,7 +21,7 @@ function decideWithPermissions(changes: Partial<PathPermissions>) {
 }
 
 test('refuses while the Debian package is installed', () => {
-  assert.deepEqual(decide({ isDebianPackageInstalled: true, program: at('/root/p') }), {
+  assert.deepEqual(withPlainText(decide({ isDebianPackageInstalled: true, program: at('/root/p') })), {
     headline: 'the Debian package of proxroll is installed, and it already provides the service',
     evidence: '',
     advice: 'keep using the package; to switch to an npm installation, first run: apt remove proxroll',
@@ -28,7 +29,7 @@ test('refuses while the Debian package is installed', () => {
 });
 
 test('refuses without systemd', () => {
-  assert.deepEqual(decide({ isSystemdRunning: false }), {
+  assert.deepEqual(withPlainText(decide({ isSystemdRunning: false })), {
     headline: 'systemd is not running on this machine',
     evidence: '',
     advice: 'run this command on a Proxmox VE node; to try proxroll on this machine: proxroll demo',
@@ -50,10 +51,10 @@ const badPaths: readonly (readonly [path: string, what: string])[] = [
 ];
 for (const [path, headline] of badPaths)
   test(`refuses a program at ${JSON.stringify(path)}`, () =>
-    assert.deepEqual(decide({ program: at(path) }), { headline, evidence: path, advice: reinstall }));
+    assert.deepEqual(withPlainText(decide({ program: at(path) })), { headline, evidence: path, advice: reinstall }));
 
 test("refuses a Node.js from nvm, and names the command that uses Debian's", () => {
-  assert.deepEqual(decide({ nodeJs: at('/root/.nvm/versions/node/v22.1.0/bin/node') }), {
+  assert.deepEqual(withPlainText(decide({ nodeJs: at('/root/.nvm/versions/node/v22.1.0/bin/node') })), {
     headline: 'Node.js is installed under /root, which the sandboxed services cannot use',
     evidence: '/root/.nvm/versions/node/v22.1.0/bin/node',
     advice: "install Debian's Node.js with: apt install nodejs, then run: /usr/bin/node /opt/p/proxroll.mjs service install",
@@ -61,7 +62,7 @@ test("refuses a Node.js from nvm, and names the command that uses Debian's", () 
 });
 
 test('refuses an incomplete copy', () => {
-  assert.deepEqual(decide({ program: { ...at(programPath), missingFiles: ['/opt/p/page.mjs'] } }), {
+  assert.deepEqual(withPlainText(decide({ program: { ...at(programPath), missingFiles: ['/opt/p/page.mjs'] } })), {
     headline: 'this copy of proxroll is incomplete',
     evidence: '/opt/p/page.mjs does not exist',
     advice: reinstall,
@@ -75,7 +76,7 @@ const writable: readonly (readonly [Partial<PathPermissions>, seen: string])[] =
 ];
 for (const [permissions, evidence] of writable)
   test(`refuses code that another user can change: ${evidence}`, () => {
-    assert.deepEqual(decideWithPermissions(permissions), {
+    assert.deepEqual(withPlainText(decideWithPermissions(permissions)), {
       headline: 'a user other than root could modify proxroll, which the service executes as root',
       evidence,
       advice: `make root the owner of that path and remove the write permission of other users, or ${reinstall}`,
@@ -83,7 +84,7 @@ for (const [permissions, evidence] of writable)
   });
 
 test('refuses a folder that a strict umask has closed to the web UI', () => {
-  assert.deepEqual(decideWithPermissions({ mode: 0o750 }), {
+  assert.deepEqual(withPlainText(decideWithPermissions({ mode: 0o750 })), {
     headline: 'the unprivileged user of the web UI could not read proxroll',
     evidence: '/opt/p has owner 0, group 0 and mode 750',
     advice: 'run: chmod -R o+rX /opt/p if that path holds nothing private, and repeat the command',

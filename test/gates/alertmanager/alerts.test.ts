@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeAlertmanager, judgeAlertsDuringOutage, listBlockingAlerts } from '../../../src/gates/alertmanager/alerts.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const alert = (labels: Record<string, string>, ...silencedBy: string[]) => ({ labels, silencedBy, startedAtMs: 0 });
 const silences = [
@@ -33,7 +34,7 @@ const gate = { wait_for: ['Down'] };
 const facts = (uptimeMs: number, ...blockingAlerts: string[]) => knownValue({ uptimeMs, blockingAlerts });
 
 test('only warns about an unreachable Alertmanager if no alerts are waited for', () => {
-  assert.deepEqual(judgeAlertmanager({ wait_for: [] }, unknownValue('refused')), {
+  assert.deepEqual(withPlainText(judgeAlertmanager({ wait_for: [] }, unknownValue('refused'))), {
     severity: 'warning',
     subject: 'cluster',
     headline: 'Alertmanager cannot be queried, so alerts may not be silenced',
@@ -44,7 +45,7 @@ test('only warns about an unreachable Alertmanager if no alerts are waited for',
 });
 
 test('blocks if Alertmanager is unreachable and alerts are waited for', () => {
-  assert.deepEqual(judgeAlertmanager(gate, unknownValue('refused')), {
+  assert.deepEqual(withPlainText(judgeAlertmanager(gate, unknownValue('refused'))), {
     severity: 'blocker',
     subject: 'cluster',
     headline: 'Alertmanager cannot be queried, so it is unknown whether alerts are firing',

@@ -6,6 +6,7 @@ import type { GuestKind } from '../../../src/model/guests/guest.ts';
 import type { HostFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest, node, storage } from '../../builders/cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const takenAtMs = Date.UTC(2026, 11, 25);
 const ago = (hours: number) => takenAtMs - hours * 3_600_000;
@@ -105,7 +106,7 @@ for (const [what, storages, advice] of [
   ],
 ] as const)
   test(`advises a backup to ${what}`, () =>
-    assert.equal(formatBackupAdvice('missing', [guest(101)], { storages, tasks: knownValue([]) }), advice));
+    assert.equal(withPlainText(formatBackupAdvice('missing', [guest(101)], { storages, tasks: knownValue([]) })), advice));
 
 test('advises a backup to a nearly full storage only if there is no other', () => {
   const full = { ...nfs, capacity: { totalBytes: 1e11, freeBytes: 5e8 } };
@@ -136,7 +137,7 @@ test('advises one command for each node, and only to wait if a backup is running
   const task = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: 0 };
   const cluster = { storages: knownValue([nfs, { ...nfs, node: 'pve2' }]), tasks: knownValue([task]) };
   assert.equal(
-    formatBackupAdvice('unknown', guests, cluster),
+    String(formatBackupAdvice('unknown', guests, cluster)),
     'make that storage available; if there is still no recent backup, make one on pve1: vzdump 101 103 --storage nfs; on pve2: vzdump 102 --storage nfs',
   );
   assert.equal(formatBackupAdvice('running', guests, cluster), 'wait until the backup has finished');
@@ -145,7 +146,9 @@ test('advises one command for each node, and only to wait if a backup is running
     'wait until the backup has finished',
   );
   assert.equal(
-    formatBackupAdvice('running', [guest(101)], { ...cluster, tasks: knownValue([task, { ...task, node: 'pve1', type: 'qmstart' }]) }),
+    String(
+      formatBackupAdvice('running', [guest(101)], { ...cluster, tasks: knownValue([task, { ...task, node: 'pve1', type: 'qmstart' }]) }),
+    ),
     'make sure that no backup is running, then on pve1: qm unlock 101; on pve1: vzdump 101 --storage nfs',
   );
 });

@@ -19,6 +19,7 @@ import { gib } from '../../../src/model/text/format.ts';
 import { guest, node } from '../../builders/cluster.ts';
 import { buildMachineStep } from '../../builders/plans.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const row = (storage: string, plugin: string, more: Partial<StorageFacts> = {}): StorageFacts => ({
   ...{ node: 'pve1', storage, plugin, shared: false, available: true, content: ['backup'] },
@@ -168,7 +169,7 @@ test("counts only the protected backups of the guest's kind against the limit of
   ] as BackupVolume[];
   assert.equal(findProtectionShortage(row('nas', 'nfs'), 'lxc', existing), undefined);
   assert.equal(findProtectionShortage(row('nas', 'nfs', { maxProtectedBackups: 3 }), 'lxc', existing), undefined);
-  assert.deepEqual(findProtectionShortage(row('nas', 'nfs', { maxProtectedBackups: 2 }), 'lxc', existing), {
+  assert.deepEqual(withPlainText(findProtectionShortage(row('nas', 'nfs', { maxProtectedBackups: 2 }), 'lxc', existing)), {
     why: 'storage nas allows the guest no further protected backup, and an unprotected one would count in your retention',
     remedy: 'raise the limit: pvesm set nas --max-protected-backups 5',
   });

@@ -81,18 +81,24 @@ test('no node waits for a canary on the node that runs proxroll', () => {
 test('names the suspect packages and the way back', () => {
   const updates = ['pve-qemu-kvm', 'qemu-server', 'swtpm'].map((name) => ({ name, version: '1.1' }));
   assert.equal(formatPackageVersions(updates), 'pve-qemu-kvm 1.1, qemu-server 1.1, swtpm 1.1');
-  assert.equal(formatPackageRollbackAdvice('pve2', updates.slice(0, 1)), 'to go back: proxroll rollback pve2 --package pve-qemu-kvm');
   assert.equal(
-    formatPackageRollbackAdvice('pve2', updates),
+    String(formatPackageRollbackAdvice('pve2', updates.slice(0, 1))),
+    'to go back: proxroll rollback pve2 --package pve-qemu-kvm',
+  );
+  assert.equal(
+    String(formatPackageRollbackAdvice('pve2', updates)),
     'to go back: proxroll rollback pve2 --package pve-qemu-kvm (or qemu-server, swtpm)',
   );
 });
 
 test('offers a rollback only for the suspects that a run has installed', () => {
   const byHand = ['swtpm', 'lxcfs'].map((name) => ({ name, version: '0.8', isInstalledByHand: true as const }));
-  assert.equal(formatPackageRollbackAdvice('pve2', [...byHand, newQemu]), 'to go back: proxroll rollback pve2 --package pve-qemu-kvm');
   assert.equal(
-    formatPackageRollbackAdvice('pve2', byHand),
+    String(formatPackageRollbackAdvice('pve2', [...byHand, newQemu])),
+    'to go back: proxroll rollback pve2 --package pve-qemu-kvm',
+  );
+  assert.equal(
+    String(formatPackageRollbackAdvice('pve2', byHand)),
     'to go back, install the previous swtpm (or lxcfs) on pve2 with apt, and keep the new one out: proxroll reject swtpm 0.8',
   );
 });

@@ -10,6 +10,7 @@ import { osdMapQuery } from '../../../src/stages/pve/clients/ceph/osd-map.ts';
 import { cephStatusQuery } from '../../../src/stages/pve/clients/ceph/status.ts';
 import { parsed } from '../../clients/command-results.ts';
 import { listRecordingNames, readRecording } from '../../support/recorded.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const recordings = listRecordingNames('ceph-18.2');
 
@@ -289,7 +290,7 @@ const messages: readonly (readonly [Partial<PresentCephFacts>, Request, what: st
 for (const [index, [facts, request, headline, advice]] of messages.entries())
   test(`words finding ${index + 1}: ${headline}`, () => {
     const last = judge(facts, request).at(-1);
-    assert.deepEqual([last?.subject, last?.headline, last?.advice], ['cluster', headline, advice]);
+    assert.deepEqual(withPlainText([last?.subject, last?.headline, last?.advice]), ['cluster', headline, advice]);
   });
 
 test('refuses to continue a release upgrade, and explains the procedure', () =>

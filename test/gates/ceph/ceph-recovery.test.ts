@@ -9,6 +9,7 @@ import {
 import { assessMachineDowntime } from '../../../src/gates/disruption/disruption.ts';
 import type { CephDaemon, PresentCephFacts } from '../../../src/model/cluster/ceph.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const [mon, mgr, osd, mds] = [
   { type: 'mon', id: 'a', host: 'pve1' },
@@ -81,7 +82,7 @@ test('describes unclean placement groups, and mentions OSDs only if some are dow
 test('lets Ceph daemons stop only if Ceph agrees', () => {
   assert.deepEqual(assessMachineDowntime([knownValue({ kind: 'ceph', daemons: 'osd.0', safety: { safe: true } })]), { kind: 'proceed' });
   assert.deepEqual(
-    assessMachineDowntime([knownValue({ kind: 'ceph', daemons: 'osd.0', safety: { safe: false, why: 'too few copies' } })]),
+    withPlainText(assessMachineDowntime([knownValue({ kind: 'ceph', daemons: 'osd.0', safety: { safe: false, why: 'too few copies' } })])),
     {
       kind: 'wait',
       why: 'it is not safe to stop Ceph osd.0: too few copies',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listCephRedundancyProblems } from '../../../src/gates/ceph/ceph-redundancy.ts';
 import type { CephDaemon, PresentCephFacts } from '../../../src/model/cluster/ceph.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const minimal: PresentCephFacts = {
   kind: 'present',
@@ -95,23 +96,20 @@ test('gives the evidence, the advice and the endangered work', () => {
     ...list({ ...cephFs([], ['x active', 'y active']), daemons }),
     ...list(cephFs([], ['pve2 active']), ['ct 110 (files)']),
   ];
-  assert.deepEqual(
-    all.map(({ evidence, advice, endangers }) => [evidence, advice, ...endangers]),
+  assert.deepEqual(withPlainText(all.map(({ evidence, advice, endangers }) => [evidence, advice, ...endangers])), [
+    ['pool vms (size 2, min_size 2)', poolAdvice, 'stop-osds'],
+    ['"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean', poolAdvice, 'stop-osds'],
     [
-      ['pool vms (size 2, min_size 2)', poolAdvice, 'stop-osds'],
-      ['"ceph osd ok-to-stop" reports that stopping them is unsafe, although all placement groups are clean', poolAdvice, 'stop-osds'],
-      [
-        'pool vms (size 2, min_size 1)',
-        'a disk failure during that time would lose data; make sure that backups are current, or add redundancy to the pool',
-      ],
-      [
-        '2 of 3 are in quorum, and 2 are needed',
-        'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
-        'reboot',
-      ],
-      ['this node runs the active Ceph manager, and there is no standby', 'add a manager on another node: pveceph mgr create', 'reboot'],
-      ['no standby on another node can take over fs0; clients that mount it would hang until the node is back', mdsAdvice],
-      ['no standby on another node can take over fs0; it is used by ct 110 (files)', mdsAdvice, 'reboot'],
+      'pool vms (size 2, min_size 1)',
+      'a disk failure during that time would lose data; make sure that backups are current, or add redundancy to the pool',
     ],
-  );
+    [
+      '2 of 3 are in quorum, and 2 are needed',
+      'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
+      'reboot',
+    ],
+    ['this node runs the active Ceph manager, and there is no standby', 'add a manager on another node: pveceph mgr create', 'reboot'],
+    ['no standby on another node can take over fs0; clients that mount it would hang until the node is back', mdsAdvice],
+    ['no standby on another node can take over fs0; it is used by ct 110 (files)', mdsAdvice, 'reboot'],
+  ]);
 });

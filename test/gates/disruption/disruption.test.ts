@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { assessMachineDowntime, type MachineDependency, type MachineDowntimeVerdict } from '../../../src/gates/disruption/disruption.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { guest } from '../../builders/cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const proceed = { kind: 'proceed' } as const;
 const peer = (address: string, answers: boolean) => ({ address, answers });
@@ -143,7 +144,7 @@ const cases: readonly (readonly [title: string, MachineDependency, MachineDownti
 ];
 
 for (const [title, dependency, expected] of cases)
-  test(title, () => assert.deepEqual(assessMachineDowntime([knownValue(dependency)]), expected));
+  test(title, () => assert.deepEqual(withPlainText(assessMachineDowntime([knownValue(dependency)])), expected));
 
 test('allows a machine that provides nothing', () => assert.deepEqual(assessMachineDowntime([]), proceed));
 

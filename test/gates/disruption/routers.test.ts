@@ -27,6 +27,7 @@ import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';
 import { cluster, guest, node, quorum, volume } from '../../builders/cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const direct: FirstHop = { kind: 'direct' };
 const hidden: FirstHop = { kind: 'hidden' };
@@ -145,11 +146,14 @@ test('refuses to stop a router between nodes, and waits with a router to a vote 
       fix: 'connect the nodes without this guest, or restart it by hand',
     },
   );
-  assert.deepEqual(assessMachineDowntime([knownValue({ kind: 'quorum', remainingVotes: 1, requiredVotes: 2, isRouter: true })]), {
-    kind: 'wait',
-    why: 'it is the router to the quorum device, and the reachable nodes have 1 vote, 2 are needed',
-    fix: 'bring the missing node back (pvecm status)',
-  });
+  assert.deepEqual(
+    withPlainText(assessMachineDowntime([knownValue({ kind: 'quorum', remainingVotes: 1, requiredVotes: 2, isRouter: true })])),
+    {
+      kind: 'wait',
+      why: 'it is the router to the quorum device, and the reachable nodes have 1 vote, 2 are needed',
+      fix: 'bring the missing node back (pvecm status)',
+    },
+  );
 });
 
 const onRemote = (vmid: number, on: string): GuestFacts => guest(vmid, { node: on, configFacts: { volumes: [volume('scsi0', 'remote')] } });

@@ -4,6 +4,7 @@ import type { RecoveryProblem } from '../../../src/gates/admission/acceptance.ts
 import { findUnfinishedMaintenance, protectReturningGuests, type MaintainedNodeFacts } from '../../../src/gates/drain/undrain.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { PauseReason } from '../../../src/model/run/pause.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const unchanged: MaintainedNodeFacts = {
   unfinishedPackages: knownValue('none'),
@@ -68,7 +69,7 @@ const cases: readonly (readonly [title: string, facts: Partial<MaintainedNodeFac
 ];
 
 for (const [title, facts, expected] of cases)
-  test(title, () => assert.deepEqual(findUnfinishedMaintenance('pve2', { ...unchanged, ...facts }), expected));
+  test(title, () => assert.deepEqual(withPlainText(findUnfinishedMaintenance('pve2', { ...unchanged, ...facts })), expected));
 
 const problems: readonly RecoveryProblem[] = [
   { headline: 'no tank', key: { kind: 'storage', names: ['tank'] } },

@@ -117,7 +117,7 @@ for (const [run, problems, expected] of [
 
 test('names the suspect packages, the way back and the key', () => {
   assert.equal(formatSuspectPackages(record), 'suspect: kernel 6.17.4-2-pve, pve-firmware 3.17-2');
-  assert.equal(formatKernelRollbackAdvice(record), 'to keep that kernel off all nodes: proxroll rollback pve3');
+  assert.equal(String(formatKernelRollbackAdvice(record)), 'to keep that kernel off all nodes: proxroll rollback pve3');
   assert.deepEqual(getSuspectKernelKey(record), { kind: 'failed-kernel', names: ['6.17.4-2-pve'] });
 });
 
@@ -126,6 +126,9 @@ test('names the kernel in its advice only if the node has a later one', () => {
     const kernel = knownValue({ running: current, expected: current, pinned: false, installed });
     return formatKernelRollbackAdvice(record, [node('pve3', { facts: { kernel } })]);
   };
-  assert.equal(advise(current, old, '6.18.1+deb13-amd64'), 'to keep that kernel off all nodes: proxroll rollback pve3');
-  assert.equal(advise(newer, current), 'to keep that kernel off all nodes: proxroll rollback pve3 --package proxmox-kernel-6.17.4-2-pve');
+  assert.equal(String(advise(current, old, '6.18.1+deb13-amd64')), 'to keep that kernel off all nodes: proxroll rollback pve3');
+  assert.equal(
+    String(advise(newer, current)),
+    'to keep that kernel off all nodes: proxroll rollback pve3 --package proxmox-kernel-6.17.4-2-pve',
+  );
 });

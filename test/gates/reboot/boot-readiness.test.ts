@@ -4,6 +4,7 @@ import { assessBootReadiness, type BootReadinessInput } from '../../../src/gates
 import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../src/model/kernels/boot.ts';
 import type { BootPartition, KernelFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 type Facts = Partial<BootReadinessInput['facts']>;
 type Options = Partial<Omit<BootReadinessInput, 'facts'>>;
@@ -141,7 +142,7 @@ test('does not let a missing ZFS module be accepted', () =>
 
 test('names the module and the missing headers', () => {
   assert.deepEqual(
-    assess({ dkms: dkms({ builds: [build(running), build('6.8.12-9-pve', { version: '7' })] }) }),
+    withPlainText(assess({ dkms: dkms({ builds: [build(running), build('6.8.12-9-pve', { version: '7' })] }) })),
     moduleFinding(
       'blocker',
       'r8168 is in use, and proxmox-headers-6.17.4-2-pve is not installed',
@@ -152,7 +153,7 @@ test('names the module and the missing headers', () => {
 
 test('advises a build if the headers are installed', () => {
   assert.deepEqual(
-    assess({ dkms: dkms({ headers: [running, next] }) }),
+    withPlainText(assess({ dkms: dkms({ headers: [running, next] }) })),
     moduleFinding(
       'blocker',
       'r8168 is in use, and dkms status does not list it as installed for that kernel',
@@ -163,7 +164,7 @@ test('advises a build if the headers are installed', () => {
 
 test('warns before the upgrade that the run will pause', () => {
   assert.deepEqual(
-    assess({ dkms: dkms(), kernel: notUpgraded }, { nextKernel: next }),
+    withPlainText(assess({ dkms: dkms(), kernel: notUpgraded }, { nextKernel: next })),
     moduleFinding(
       'warning',
       'r8168 is in use, and proxmox-headers-6.17.4-2-pve is not installed; a run would pause before the reboot',
@@ -188,14 +189,14 @@ test('announces no pause for a module that is not loaded', () => {
 test('advises no pin if the running kernel itself has lost the module, and knows the header packages of Debian', () => {
   const kernel = knownValue({ running: '6.1.0-18-amd64', expected: '6.1.0-18-amd64', pinned: false, installed: ['6.1.0-18-amd64'] });
   assert.equal(
-    assess({ kernel, dkms: dkms({ builds: [added('r8168')] }) })[0]?.advice,
+    String(assess({ kernel, dkms: dkms({ builds: [added('r8168')] }) })[0]?.advice),
     'on pve2: apt install linux-headers-6.1.0-18-amd64 && dkms install --force r8168/1 -k 6.1.0-18-amd64 && update-initramfs -u -k 6.1.0-18-amd64; or, if the module is not needed: dkms remove r8168/1 --all',
   );
 });
 
 test('refuses if dkms is installed but cannot be read', () => {
   assert.deepEqual(
-    assess({ dkms: unknownValue('timeout') }),
+    withPlainText(assess({ dkms: unknownValue('timeout') })),
     finding(
       'next-boot',
       'unknown',
@@ -268,7 +269,7 @@ const otherCases: typeof moduleCases = [
 for (const [title, facts, expected, options] of otherCases) test(title, () => assert.deepEqual(summary(facts, options), expected));
 
 test('refuses partitions without the kernel, and warns of one that is gone', () => {
-  assert.deepEqual(assess(managed([complete, stale, gone, { uuid: 'D', versions: [] }])), [
+  assert.deepEqual(withPlainText(assess(managed([complete, stale, gone, { uuid: 'D', versions: [] }]))), [
     ...finding(
       'boot-loader',
       'blocker',
@@ -288,7 +289,7 @@ test('refuses partitions without the kernel, and warns of one that is gone', () 
 
 test('refuses a missing disk of fstab', () => {
   assert.deepEqual(
-    assess({ neededDisks: data, diskUuids: knownValue(['other']) }),
+    withPlainText(assess({ neededDisks: data, diskUuids: knownValue(['other']) })),
     finding(
       'next-boot',
       'blocker',
@@ -305,7 +306,7 @@ for (const [addresses, text] of [
 ] as const)
   test(`refuses a name that resolves to ${text}`, () => {
     assert.deepEqual(
-      assess({ addressesOfName: knownValue(addresses) }),
+      withPlainText(assess({ addressesOfName: knownValue(addresses) })),
       finding(
         'next-boot',
         'blocker',

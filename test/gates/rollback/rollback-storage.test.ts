@@ -9,6 +9,7 @@ import {
 } from '../../../src/gates/rollback/rollback-storage.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { gib, mib } from '../../../src/model/text/format.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const plain: PoolCondition = { kind: 'plain', freeBytes: 50 * gib };
 
@@ -94,4 +95,4 @@ const cases: readonly (readonly [title: string, storages: readonly RollbackStora
   ['a danger to the disk after a newer snapshot', [onZfs('ours', 'auto'), buildThin(gib, 80)], aboveThreshold],
 ];
 for (const [title, storages, expected] of cases)
-  test(`judges ${title}`, () => assert.deepEqual(assessRollbackStorages(storages, 'ours'), expected));
+  test(`judges ${title}`, () => assert.deepEqual(withPlainText(assessRollbackStorages(storages, 'ours')), expected));

@@ -9,6 +9,7 @@ import {
   judgeHookResult,
 } from '../../../src/gates/run-control/hooks.ts';
 import { wholeRunSubject, type HookExecution, type HookResult, type HookSubject } from '../../../src/model/hooks/hook.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const guest = { kind: 'qemu', node: 'pve2' } as const;
 const node = { kind: 'node', title: 'pve2', name: 'pve2', turn: 'pve2' } as const;
@@ -121,7 +122,10 @@ for (const [folder, file, headline, fix] of programs)
       const [mode = '', owner = ''] = text.split(' ');
       return { path, mode, owner };
     });
-    assert.deepEqual(findHookProgramProblem('/opt/a', { components }), headline === undefined ? undefined : { headline, fix });
+    assert.deepEqual(
+      withPlainText(findHookProgramProblem('/opt/a', { components })),
+      headline === undefined ? undefined : { headline, fix },
+    );
   });
 
 test('refuses a program whose path cannot be followed', () => {

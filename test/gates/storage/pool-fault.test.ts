@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { findPoolFault, type PoolCondition, type PoolFault, type PoolState } from '../../../src/gates/storage/pool-fault.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { gib, mib } from '../../../src/model/text/format.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const pool = (condition: PoolCondition): PoolState => ({ node: 'pve1', storage: 'tank', condition: knownValue(condition) });
 const thin = (freeBytes: number, metadataPercent = 5, health = ''): PoolCondition => ({
@@ -41,7 +42,8 @@ const cases: readonly (readonly [title: string, condition: PoolCondition, expect
   ],
 ];
 for (const [title, condition, expected] of cases)
-  test(`judges ${title}`, () => assert.deepEqual(findPoolFault([pool(condition)]), expected && { faultyPool: 'pve1/tank', ...expected }));
+  test(`judges ${title}`, () =>
+    assert.deepEqual(withPlainText(findPoolFault([pool(condition)])), expected && { faultyPool: 'pve1/tank', ...expected }));
 
 test('finds a fault behind a healthy pool and an unreadable one', () => {
   const others = [pool(thin(gib)), { node: 'pve1', storage: 'other', condition: unknownValue('lvs failed') }];

@@ -12,6 +12,7 @@ import {
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { gib, mib } from '../../../src/model/text/format.ts';
 import { volume } from '../../builders/cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const plain = (freeBytes: number): PoolFacts => ({ node: 'pve2', storage: 'tank', usage: knownValue({ freeBytes }) });
 const thin = (metadataPercent: number, health = ''): PoolFacts => ({
@@ -61,7 +62,8 @@ const cases: readonly (readonly [title: string, pools: readonly PoolFacts[], exp
     },
   ],
 ];
-for (const [title, pools, expected] of cases) test(`judges ${title}`, () => assert.deepEqual(assessPoolSpace(pools, gib, gib), expected));
+for (const [title, pools, expected] of cases)
+  test(`judges ${title}`, () => assert.deepEqual(withPlainText(assessPoolSpace(pools, gib, gib)), expected));
 
 test('refuses a pool that is one byte short', () => assert.equal(assessPoolSpace([plain(2 * gib - 1)], gib, gib).kind, 'short'));
 

@@ -120,9 +120,9 @@ test('HA failback: during a manual drain, a node that cannot be queried may be o
 });
 
 test('suspends HA for one or several guests with one command line', () => {
-  assert.equal(formatHaIgnoreCommands([guest(101)]), 'ha-manager set vm:101 --state ignored');
+  assert.equal(String(formatHaIgnoreCommands([guest(101)])), 'ha-manager set vm:101 --state ignored');
   assert.equal(
-    formatHaIgnoreCommands([guest(101), guest(200, { kind: 'lxc' })]),
+    String(formatHaIgnoreCommands([guest(101), guest(200, { kind: 'lxc' })])),
     'for sid in vm:101 ct:200; do ha-manager set $sid --state ignored; done',
   );
 });

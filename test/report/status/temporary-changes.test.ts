@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { TemporaryGuestChange } from '../../../src/model/run/temporary-change.ts';
 import { getTemporaryChangeStatus } from '../../../src/report/status/temporary-changes.ts';
 import type { GuestMove } from '../../../src/engine/journal/run-state.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const guest = { vmid: 102, guest: 'qemu', title: 'vm 102 (db)', home: 'pve2' } as const;
 const stopped: TemporaryGuestChange = { kind: 'guest-stopped', ...guest };
@@ -65,4 +66,6 @@ const cases: readonly (readonly [obligation: string, loan: TemporaryGuestChange,
   ],
 ];
 for (const [obligation, temporaryChange, last, what, byHand] of cases)
-  test(obligation, () => assert.deepEqual(getTemporaryChangeStatus(temporaryChange, { guests: [last], haActions: [] }), { what, byHand }));
+  test(obligation, () =>
+    assert.deepEqual(withPlainText(getTemporaryChangeStatus(temporaryChange, { guests: [last], haActions: [] })), { what, byHand }),
+  );
