@@ -84,7 +84,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'upgrade.incomplete': {
     means:
       'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot the node until the upgrade is complete.',
-    fix: rich`Run the commands in the pause message, which release held packages and repair dpkg, and resume the run. It installs what is missing. An ${cmd`apt-get dist-upgrade`} by hand would also install rejected versions and kernels that wait.`,
+    fix: 'Run the commands in the pause message, which release held packages and repair dpkg, and resume the run. It installs what is missing. An `apt-get dist-upgrade` by hand would also install rejected versions and kernels that wait.',
   },
   'hook.failed': {
     means: 'One of your hooks failed, timed out, was still not ready after `retry_minutes`, or has a program that proxroll does not trust.',
@@ -103,7 +103,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'rollback.failed': {
     means:
       '`proxroll rollback` could not reject the bad version, pin the previous kernel or bring the node onto it, or a later run could not lift that pin. The node is still running.',
-    fix: rich`Follow the advice in the pause message. If the node still runs the bad kernel at the end of its rollback, repeat \`proxroll rollback\`, because ${cmd`proxroll resume`} adds no reboot.`,
+    fix: 'Follow the advice in the pause message. If the node still runs the bad kernel at the end of its rollback, repeat `proxroll rollback`, because `proxroll resume` adds no reboot.',
     more: 'A rollback pauses after pinning the kernel if guests cannot leave the node, a pool is suspended, or Ceph or the quorum needs it. The node then boots the previous kernel even if you reboot it yourself. After `proxroll cancel`, the rejection and the pin stay, and guests may stay away; repeat the rollback to complete it.',
   },
   'certificate.failed': {
@@ -182,7 +182,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'undo.failed': {
     means: 'A scheduled run had to end early, and could not undo all of its temporary changes. It patches nothing more.',
-    fix: rich`Its warnings in ${cmd`proxroll status`} name the cause. Fix that and resume, which tries again, or cancel the run and undo the changes by hand.`,
+    fix: 'Its warnings in `proxroll status` name the cause. Fix that and resume, which tries again, or cancel the run and undo the changes by hand.',
   },
   'balancer.failed': {
     means: "ProxLB, or the HA manager's own balancer, could not be stopped or started.",

@@ -36,7 +36,7 @@ export const pveCheckExplanations: Readonly<
   schedule: {
     means:
       'A scheduled start began no run: it could not wait any longer for another run, the node was off, the service failed or was never started, or no schedule was due when the timer fired.',
-    fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use ${cmd`proxroll run --schedule NAME`}. If no schedule was due, ${cmd`proxroll config check`} compares the timer with the configuration.`,
+    fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use ${cmd`proxroll run --schedule NAME`}. If no schedule was due, \`proxroll config check\` compares the timer with the configuration.`,
   },
   'skipped-work': {
     means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',
