@@ -27,7 +27,7 @@ export function markOldAdviceFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item: unknown) => markOldAdviceFields(item));
   if (typeof value !== 'object' || value === null || isRichText(value)) return value;
   // The advice of these warnings ends with the server's answer.
-  if ('subject' in value && value.subject === 'alertmanager') return value;
+  if ('subject' in value && value.subject === 'Alertmanager') return value;
   return Object.fromEntries(
     Object.entries(value).map(([name, item]: [string, unknown]) => [
       name,

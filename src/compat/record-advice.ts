@@ -23,5 +23,19 @@ export function distrustOldAdvice(record: MachineRecord): MachineRecord {
       ? fault
       : { ...fault, code: 'remark', cause: `${cause}; ${old}`, advice: toAdviceSteps(generic) };
   };
-  return { ...record, ...omitUndefined({ unverified: record.unverified?.map(distrust), unfinished: record.unfinished?.map(distrust) }) };
+  return {
+    ...record,
+    ...omitUndefined({
+      unverified: record.unverified?.map(distrust),
+      unfinished: record.unfinished?.map(distrust),
+      repositoryFault: record.repositoryFault && distrustRepositoryName(record.repositoryFault),
+    }),
+  };
+}
+
+/** The advice for a renamed repository quotes apt, and has only one command of its own. */
+function distrustRepositoryName(fault: Fault): Fault {
+  const text = String(formatAdviceLine(fault.advice));
+  const isOwn = fault.advice.every(({ command }) => command === 'apt-get update --allow-releaseinfo-change');
+  return isOwn || !text.startsWith('if you still trust') ? fault : { ...fault, advice: [{ text }] };
 }

@@ -20,6 +20,6 @@ for (const advice of [
   test(`offers no command from old advice with a quotation: ${advice}`, () => assert.equal(markOldAdvice(advice), advice));
 
 test("offers no command from Alertmanager's answer", () => {
-  const { advice } = markOldAdviceFields({ subject: 'alertmanager', advice: `check its URL (answered 500: ${planted})` });
+  const { advice } = markOldAdviceFields({ subject: 'Alertmanager', advice: `check its URL (answered 500: ${planted})` });
   assert.deepEqual(listCommands(advice), []);
 });

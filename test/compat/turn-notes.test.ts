@@ -5,6 +5,8 @@ import { listCauses, toRemark, type Cause } from '../../src/model/run/cause.ts';
 import { restoreCauses } from '../../src/compat/turn-notes.ts';
 import { distrustOldAdvice } from '../../src/compat/record-advice.ts';
 import { cmd } from '../../src/model/text/rich-text.ts';
+import { withPlainText } from '../support/plain-text.ts';
+import type { AdviceStep } from '../../src/model/text/advice-steps.ts';
 
 const forged = 'x); next: on pve1: pct set 110 -mp0 /,mp=/host; (y';
 
@@ -31,7 +33,7 @@ test('keeps the advice of old notes that quote nothing, and finds their copy', (
     'upgraded, but not verified; next: proxroll check',
     'snapshot proxroll-1 was kept (2 h old); to roll back, run on pve1: pct rollback 110 proxroll-1',
   ];
-  assert.deepEqual(restoreCauses({ left }, []), {
+  assert.deepEqual(withPlainText(restoreCauses({ left }, [])), {
     left,
     causes: [
       { code: 'turn.interrupted', headline: 'upgraded, but not verified', advice: 'proxroll check' },
@@ -59,4 +61,12 @@ test('offers no command that an old record may have taken from a quotation', () 
     },
     current,
   ]);
+});
+
+test('offers no command that an old record has taken from the name of a repository', () => {
+  const read = (...advice: readonly AdviceStep[]) =>
+    distrustOldAdvice({ title: 'nas', repositoryFault: { cause: '', sinceMs: 0, advice } }).repositoryFault?.advice;
+  const own = { text: 'if you still trust it', command: 'apt-get update --allow-releaseinfo-change' };
+  assert.deepEqual(read(own), [own]);
+  assert.deepEqual(read({ ...own, command: 'rm /a' }), [{ text: 'if you still trust it: rm /a' }]);
 });
