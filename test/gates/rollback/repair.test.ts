@@ -157,7 +157,7 @@ test('without quorum the rollback is refused, with the steps that bring the node
   const state = clusterState({ nodes, membership: cluster(quorum(nodes)), guests: [] });
   const findings = deferRebootBlockers(check(state), state, { ...config(), ...forRollback(rollback) });
   assert.deepEqual(
-    findings.map(({ severity, advice }) => [severity, advice]),
+    findings.map(({ severity, advice }) => [severity, String(advice)]),
     [
       [
         'blocker',

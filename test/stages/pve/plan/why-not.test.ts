@@ -27,7 +27,7 @@ test('suggests the smallest fix for missing memory: how much on which node, or w
   const [reason, ...more] = asked('pve1', crowded) ?? [];
   assert.deepEqual(more, []);
   assert.equal(reason?.subject, 'pve1');
-  assert.match(reason.why, /guests of pve1 do not fit/);
+  assert.match(String(reason.why), /guests of pve1 do not fit/);
   assert.equal(reason.remedy, 'free 3 GiB on pve2, or allow vm 101 to be stopped (guests.policy.101: shutdown)');
   assert.deepEqual(asked('101', crowded), [reason]);
 });
@@ -39,7 +39,7 @@ test('suggests a change that is really sufficient', () => {
 test('explains why a guest is tied to its node, and what would free it', () => {
   const tied = clusterState({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
-  assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
+  assert.match(String(reason?.why), /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
   assert.match(String(reason?.remedy ?? ''), /guests\.policy\.all: migrate-or-shutdown/);
 });
 
