@@ -7,6 +7,7 @@ import { createFileStateStore } from '../../../src/adapters/files/file-store.ts'
 import { inventoryPath, readInventory } from '../../../src/engine/inventory/inventory-file.ts';
 import { serializeInventory } from '../../../src/engine/inventory/inventory-format.ts';
 import { buildGuestRow, buildInventory, buildNodeRow, buildReading, buildUpdate } from '../../model/inventory/rows.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-inventory-'));
 after(() => rmSync(folder, { recursive: true }));
@@ -90,3 +91,15 @@ test('removes terminal escape sequences from stored text', async () => {
   const result = await readContent(text.replace('Proxmox VE', '\\u001b[2J'));
   assert.equal(result.known && result.value.rows[0]?.release?.name, '[2J 9.1.2');
 });
+
+for (const [behaviour, stored, expected] of [
+  ['sanitizes advice and keeps its command', rich`on\npve1: ${cmd`pct reboot 100`}`, rich`on pve1: ${cmd`pct reboot 100`}`],
+  ['cuts long advice and offers no part of its command', cmd`rm ${'a'.repeat(3000)}`, `rm ${'a'.repeat(1996)}…`],
+] as const)
+  test(behaviour, async () => {
+    const withAdvice = (fix: typeof stored) =>
+      buildInventory([
+        buildGuestRow(100, 'web', { skipReason: { why: 'it is locked', fix }, reading: buildReading({ manualRestartAdvice: fix }) }),
+      ]);
+    assert.deepEqual(await readContent(serializeInventory(withAdvice(stored))), { known: true, value: withAdvice(expected) });
+  });
