@@ -47,8 +47,10 @@ function buildPreamble(usesTimeout: boolean): string {
  * exactly like a forbidden one (exit code 1) if sudoers lists full paths.
  *
  * @param failsAlone If true, the host kills the command at its deadline, before our own timeout would end the whole batch.
+ * @throws TypeError if an argument contains a NUL byte, which a shell would drop.
  */
 function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: PrivilegeElevation, failsAlone: boolean): string {
+  if (argv.some((word) => word.includes('\0'))) throw new TypeError('an argument cannot contain a NUL byte');
   const name = posixQuote(argv[0]);
   const exists = `command -v ${name} >/dev/null || { printf '%s: not found\n' ${name} >&2; exit 127; }; `;
   // A mutating command gets SIGTERM instead of SIGKILL, so that it can clean up.

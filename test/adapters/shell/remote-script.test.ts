@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { CommandBatchOutputParser, type CommandResultWithoutDuration } from '../../../src/adapters/shell/marked-output.ts';
-import { buildCommandBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
+import { buildCommandBatchScript, buildSingleCommandScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
 import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
 import { generousTimeoutMs } from '../manual-clock.ts';
 
@@ -103,4 +103,9 @@ test('only an optional command has timed out if it exits with 124, as under the 
     answers(markers, markers, 100, output).map(({ failure }) => failure),
     ['the command timed out', undefined],
   );
+});
+
+test('refuses to send an argument with a NUL byte', () => {
+  assert.throws(() => buildSingleCommandScript(reads('cat', 'a\0b'), 'none', MARK), /NUL byte/);
+  assert.throws(() => buildCommandBatchScript([reads('cat', 'a\0b')], 'sudo'), /NUL byte/);
 });

@@ -73,6 +73,6 @@ test('leaves plain words unquoted', () => {
   );
 });
 
-test('throws for a word with a NUL byte', () => {
-  assert.throws(() => posixQuote('a\0b'), TypeError);
+test('quotes a word with a NUL byte, because advice may name anything that a machine reports', () => {
+  assert.equal(posixQuote('a\0b'), "'a\0b'");
 });
