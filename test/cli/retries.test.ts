@@ -80,6 +80,7 @@ test('an open problem stops blaming a repository once a refresh has reached it',
   await site.fire('04-05 04:00');
   await site.advanceTo('04-06 12:00');
   assert.match(await site.type('updates pve2 --refresh'), /404/);
+  assert.doesNotMatch(await site.type('status'), /could not be refreshed then/);
   apt.brokenRepositories.clear();
   await site.type('updates --refresh');
   assert.match(await site.type('status'), /could not be refreshed then; that has worked since/);

@@ -190,8 +190,9 @@ function describeTurn(
   const pool = omitUndefined({ faultyPool: findFaultyPool(record.title, state) });
   const fault = { ...texts, ...pool, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
+  const refreshError = (findNodeLimit(state, record.title) ?? notes[0])?.evidence;
   return {
-    fault: isRefreshFailure ? { ...fault, isRefreshFailure } : fault,
+    fault: isRefreshFailure ? { ...fault, isRefreshFailure, refreshError } : fault,
     advised: copies.length === 0 ? record : { ...record, copies },
   };
 }

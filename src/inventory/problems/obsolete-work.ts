@@ -42,15 +42,17 @@ export function endObsoleteWork(
 function updateCause(work: UnfinishedWork, row: InventoryRow | undefined, { repositoryFault, outage }: MachineRecord): UnfinishedWork {
   const refresh = row?.lastListRefresh;
   if (work.isRefreshFailure !== true || refresh === undefined || refresh.atMs <= work.sinceMs) return work;
-  if (outage !== undefined || (refresh.error !== undefined && work.cause.includes(refresh.error))) return work;
+  if (outage !== undefined || (refresh.error !== undefined && refresh.error === work.refreshError)) return work;
   if ((refresh.error ?? repositoryFault) !== undefined)
     return {
       ...work,
+      refreshError: undefined,
       cause: 'its package lists could not be refreshed then, and not every repository works yet',
       advice: repositoryFault?.advice ?? [{ text: 'to see the present error', command: 'proxroll updates --refresh' }],
     };
   return {
     ...work,
+    refreshError: undefined,
     cause: 'its package lists could not be refreshed then; that has worked since, and its updates wait for the next run',
     advice: [{ text: 'to catch up now', command: `proxroll run${formatScheduleOption(work.schedule)} --now` }],
   };
