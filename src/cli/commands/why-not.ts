@@ -25,7 +25,7 @@ export function addExplainSkipsCliCommand(program: Command, session: CliSession)
         throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');
       const isNode = planned.cluster.nodes.some(({ name }) => name === subject);
       const goal = subject === undefined ? 'a run' : `${subject} from being ${isNode ? 'patched' : 'migrated'}`;
-      if (json) session.printJson(skipReasonsOutput, { reasons });
+      if (json) session.printJson(skipReasonsOutput, { reasons: reasons.map((reason) => ({ ...reason, why: String(reason.why) })) });
       else session.print(formatSkipReasons(reasons, goal, session.textOptions()));
     });
 }

@@ -5,7 +5,7 @@
 import { pluralize } from '../../model/text/format.ts';
 import type { InjectedFaultOutcome, FaultInjectionResults } from '../../model/run/rehearsal.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
-import { wrapWithIndent } from '../terminal/text-layout.ts';
+import { wrapSentence, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TextColourizer } from '../terminal/terminal.ts';
 import { cmd, joinText, replaceInText, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -65,9 +65,9 @@ export function formatFaultInjectionResults(
         )),
     ...(rows[0] === undefined
       ? []
-      : wrapWithIndent(
+      : wrapSentence(
           '',
-          `To see one of them in full: proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].failArguments[0] ?? ''}'`,
+          rich`To see one of them in full: ${cmd`proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].failArguments[0] ?? ''}'`}`,
           width,
         )),
     '',

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InjectedFaultOutcome, RehearsalOutcome } from '../../../src/model/run/rehearsal.ts';
 import { formatFaultInjectionResults } from '../../../src/report/rehearsal/single-faults.ts';
-import { cmd, rich } from '../../../src/model/text/rich-text.ts';
+import { cmd, rich, type RichText } from '../../../src/model/text/rich-text.ts';
 
 const plain = { width: 100, colour: false };
 
-function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], step: string, next: string): RehearsalOutcome {
+function paused(code: Extract<RehearsalOutcome, { kind: 'paused' }>['code'], step: string, next: RichText): RehearsalOutcome {
   return { kind: 'paused', code, step, headline: 'it stands', evidence: 'so', advice: rich`${next}, then: ${cmd`proxroll resume`}` };
 }
 
@@ -22,7 +22,7 @@ const outcomes: readonly InjectedFaultOutcome[] = [
       fault: 'hangs',
       end: paused('drain.deadline', `pve/${node}/drain`, `look at the guests on ${node}`),
     }),
-    outcome(`${node} down at return`, { step: 'return', end: paused('return.deadline', `pve/${node}/return`, 'ha-manager status') }),
+    outcome(`${node} down at return`, { step: 'return', end: paused('return.deadline', `pve/${node}/return`, cmd`ha-manager status`) }),
     outcome(`${node} never-returns`, {
       step: 'reboot',
       fault: 'never returns',
