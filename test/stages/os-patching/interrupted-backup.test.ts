@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runInlineScenario } from '../../engine/harness.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 test('names the reboot of its node as the reason why the only attempt at a backup has failed', async () => {
   const { events } = await runInlineScenario(`
@@ -23,10 +24,7 @@ do:
   - { when: +10s after backup of guest 120 begins, node: pve2, does: power-cycles }
 expect: { run: finished, guests: { 120: { lock: none } } }
 `);
-  assert.deepEqual(
-    events.flatMap((event) => (event.type === 'node.done' ? event.left : [])),
-    [
-      'the backup of ct 120 (media) could not be made, so the guest was not patched (pve2 has rebooted, and storage nas lists no new backup of the guest (one attempt)); next: fix the cause, then: proxroll run',
-    ],
-  );
+  assert.deepEqual(withPlainText(events.flatMap((event) => (event.type === 'node.done' ? event.left : []))), [
+    'the backup of ct 120 (media) could not be made, so the guest was not patched (pve2 has rebooted, and storage nas lists no new backup of the guest (one attempt)); next: fix the cause, then: proxroll run',
+  ]);
 });

@@ -11,6 +11,7 @@ import type { Plan } from '../../../src/model/plan/plan.ts';
 import { buildUpcomingRunNotification } from '../../../src/notifications/upcoming-run-message.ts';
 import { runInlineScenario } from '../../engine/harness.ts';
 import { dayMs, KernelCluster } from './kernel-cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const timer: RunTrigger = { kind: 'timer' };
 const newSeries: NodeSpec = { newKernel: '6.14.11-5-pve', newSeries: '7.0.14-30-pve' };
@@ -55,7 +56,7 @@ test('the check and the advance notice name the series and what it endangers', a
 test('a node that only waits for the series is not up to date', async () => {
   const { plan } = await planAs(new KernelCluster({ pve2: { newSeries: '7.0.14-30-pve' } }), timer);
   const skipped = plan.skippedMachines.find(({ subject }) => subject === 'pve2');
-  assert.deepEqual([skipped?.upToDate, skipped?.remedy], [undefined, 'to change the series now: proxroll run']);
+  assert.deepEqual(withPlainText([skipped?.upToDate, skipped?.remedy]), [undefined, 'to change the series now: proxroll run']);
 });
 
 for (const [title, approver, laterDays, expected] of [

@@ -10,6 +10,7 @@ import {
 import type { GuestJobTargetAndState } from '../../../../src/stages/os-patching/guest-tasks/guest-jobs.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import { GuestTurn, snapshotName } from '../guest-turn.ts';
+import { withPlainText } from '../../../support/plain-text.ts';
 
 const repairing = { yes: false, evidence: 'pve2 is repairing the snapshot' };
 const countRepairs = (harness: EngineHarness) => harness.countCommands(/ after-cut /);
@@ -114,5 +115,5 @@ const removals: readonly [leftovers: SnapshotLeftovers, commands: string][] = [
 ];
 for (const [leftovers, commands] of removals)
   test(`advises "${commands}" for the leftovers ${JSON.stringify(leftovers)}`, () => {
-    assert.equal(formatSnapshotRemovalCommands({ kind: 'lxc', vmid: 120 }, 'before', leftovers), commands);
+    assert.equal(withPlainText(formatSnapshotRemovalCommands({ kind: 'lxc', vmid: 120 }, 'before', leftovers)), commands);
   });

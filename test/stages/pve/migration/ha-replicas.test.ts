@@ -7,6 +7,7 @@ import {
   waitForReplicatedHaGuests,
 } from '../../../../src/stages/pve/migration/ha-replicas.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
+import { withPlainText } from '../../../support/plain-text.ts';
 
 const step = { id: 'pve/pve2/maintenance-on', kind: 'maintenance-on', node: 'pve2', why: '' } as const;
 const oneReplica = 'replicas: { pve3: { age: 5m } }';
@@ -28,7 +29,10 @@ test('waits for a running sync, and pauses if it does not end', async () => {
   await assert.rejects(harness.drive(assertNoHaGuestIsSyncing(step, harness.context)), StepNotAllowedError);
   assert.deepEqual([await wait(harness), harness.countCommands(/boot_id/)], [true, 0]);
   const { code, reason } = await harness.driveToPause(assertNoHaGuestIsSyncing(step, harness.context));
-  assert.deepEqual([code, reason.advice], ['check.blocked', 'on pve2: pvesr status; once the job has finished: proxroll resume']);
+  assert.deepEqual(withPlainText([code, reason.advice]), [
+    'check.blocked',
+    'on pve2: pvesr status; once the job has finished: proxroll resume',
+  ]);
 });
 
 for (const [what, guest, policy] of [

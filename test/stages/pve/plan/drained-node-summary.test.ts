@@ -4,6 +4,7 @@ import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
 import { describeDrainedNode } from '../../../../src/stages/pve/plan/drained-node-summary.ts';
+import { withPlainText } from '../../../support/plain-text.ts';
 
 function buildGuest(vmid: number, node: string, onBoot: boolean, overrides: object = {}): GuestFacts {
   return { vmid, kind: 'qemu', name: 'g', node, template: false, config: knownValue({ onBoot }), ...overrides } as unknown as GuestFacts;
@@ -14,7 +15,7 @@ const onPve2 = { guest: 'qemu', title: '', home: 'pve2' } as const;
 test('says only that no guest runs on an empty node', () => {
   const guests = [buildGuest(101, 'pve1', true), buildGuest(190, 'pve2', true, { template: true })];
   assert.deepEqual(
-    describeDrainedNode('pve2', { guests: knownValue(guests) }, [{ kind: 'guest-moved', vmid: 101, to: 'pve1', ...onPve2 }]),
+    withPlainText(describeDrainedNode('pve2', { guests: knownValue(guests) }, [{ kind: 'guest-moved', vmid: 101, to: 'pve1', ...onPve2 }])),
     {
       headline: 'pve2 is drained, and it is safe to work on it or power it off',
       evidence: 'no guest runs on pve2',

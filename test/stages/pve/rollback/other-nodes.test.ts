@@ -5,6 +5,7 @@ import { warnOfNodesWithBadVersion } from '../../../../src/stages/pve/rollback/o
 import type { World } from '../../../../sim/world/world.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import { bad, buildBadKernelWorld, good } from './bad-kernel.ts';
+import { withPlainText } from '../../../support/plain-text.ts';
 
 const kernel: Rollback = {
   kind: 'kernel',
@@ -83,10 +84,10 @@ test('names a node that the run has already warned of for another reason', async
   harness.world.node('pve3').apt.installed.set('pve-qemu-kvm', '10.1.2-4');
   await harness.record({ type: 'warned', subject: 'pve3', headline: 'its clock is slow', advice: 'check chrony' });
   await harness.drive(warnOfNodesWithBadVersion(harness.context));
-  assert.deepEqual(
-    harness.context.state().warnings.map(({ advice }) => advice),
-    ['check chrony', 'proxroll rollback pve3 --package pve-qemu-kvm'],
-  );
+  assert.deepEqual(withPlainText(harness.context.state().warnings.map(({ advice }) => advice)), [
+    'check chrony',
+    'proxroll rollback pve3 --package pve-qemu-kvm',
+  ]);
 });
 
 test('asks no node in a run that is no rollback', async () => {

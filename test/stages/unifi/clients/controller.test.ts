@@ -120,7 +120,7 @@ test('refuses an untrusted or changed certificate before sending anything', asyn
     async (controller, { asked, origin }) => {
       const first = await refusal(fetchUnifiDevices(controller));
       assert.match(first.message, /^its certificate ([0-9A-F]{2}:){31}[0-9A-F]{2} is not trusted yet/);
-      assert.equal(first.advice, 'proxroll trust network');
+      assert.equal(String(first.advice), 'proxroll trust network');
       await createMachineKeyStore(folder).trustCertificate(origin, 'AA:BB');
       assert.match((await refusal(fetchUnifiDevices(controller))).message, / differs from the trusted one, AA:BB;/);
       assert.equal(asked.size, 0);

@@ -149,8 +149,8 @@ test('reinstalls only the half-unpacked packages, in the planned version', () =>
     `pve-manager=${packageSet('pve-manager').changes[0]?.to}`,
   ]);
   assert.deepEqual(listPackagesToReinstall(untriggered, packageSet('pve-manager')), []);
-  assert.equal(formatDpkgRepairCommands(reinstallAudit), 'dpkg --configure -a; apt-get install --reinstall pve-manager');
-  assert.equal(formatDpkgRepairCommands(audit), 'dpkg --configure -a; apt-get -f install');
+  assert.equal(String(formatDpkgRepairCommands(reinstallAudit)), 'dpkg --configure -a; apt-get install --reinstall pve-manager');
+  assert.equal(String(formatDpkgRepairCommands(audit)), 'dpkg --configure -a; apt-get -f install');
 });
 
 const locked = `Another process has locked the database for writing, and might currently be

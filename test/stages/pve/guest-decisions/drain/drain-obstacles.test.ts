@@ -4,6 +4,7 @@ import type { ClusterTask } from '../../../../../src/clients/proxmox/pvesh.ts';
 import type { GuestFacts } from '../../../../../src/model/guests/guest.ts';
 import { listDrainObstacles } from '../../../../../src/stages/pve/guest-decisions/drain/drain-obstacles.ts';
 import { buildDrainSituation, drainStep, on, task, underHa } from './drain-table.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 const listObstacles = (guests: readonly GuestFacts[], tasks: readonly ClusterTask[] = []) =>
   listDrainObstacles(
@@ -23,14 +24,14 @@ test('advises a manual migration if no obstacle is known', () => {
   assert.deepEqual(listObstacles([]), [manually]);
 });
 
-test('advises to remove a lock that no task holds', () => assert.deepEqual(listObstacles([locked]), [unlock]));
+test('advises to remove a lock that no task holds', () => assert.deepEqual(withPlainText(listObstacles([locked])), [unlock]));
 
 test('never advises to remove the lock of a running task', () => {
   assert.deepEqual(listObstacles([locked], [task('vzdump', 101)]), [{ advice: 'wait for the task that has locked vm 101' }]);
 });
 
 test('advises on every remaining guest', () => {
-  assert.deepEqual(listObstacles([locked, on('pve1', 102, underHa), on('pve1', 103)], [task('qmigrate', 102, 'aborted')]), [
+  assert.deepEqual(withPlainText(listObstacles([locked, on('pve1', 102, underHa), on('pve1', 103)], [task('qmigrate', 102, 'aborted')])), [
     unlock,
     {
       evidence: 'vm 102: its migration has failed once: aborted',
@@ -43,7 +44,7 @@ test('advises on every remaining guest', () => {
 test('offers to force off only an HA container whose shutdown has failed', () => {
   const container = on('pve1', 201, underHa);
   const failure = [task('vzshutdown', 201, 'container did not stop')];
-  assert.deepEqual(listObstacles([container], failure), [
+  assert.deepEqual(withPlainText(listObstacles([container], failure)), [
     {
       evidence: 'ct 201 failed to shut down for its move',
       advice: 'fix the cause inside ct 201, or force it off with "pct stop 201" on pve1 (it stays stopped until you start it)',

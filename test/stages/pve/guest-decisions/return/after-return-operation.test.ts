@@ -23,6 +23,7 @@ import {
   timedOut,
   type World,
 } from '../rounds.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 /** The last operation in the journal has just ended. */
 function decide(world: World): readonly GuestAction[] {
@@ -139,7 +140,7 @@ testRows<World>(
 test('says how to start a lost guest', () => {
   const action = decide(noWayBack).at(-1);
   assert.ok(action?.kind === 'remember');
-  assert.deepEqual(action.update.pause?.draft, {
+  assert.deepEqual(withPlainText(action.update.pause?.draft), {
     headline: 'vm 101 was stopped while moving back to its original node and now fails to start',
     evidence: 'pve1: oops',
     advice: 'find and fix the cause, then start it manually on pve1, then: proxroll resume',

@@ -36,6 +36,7 @@ import {
 } from '../rounds.ts';
 import type { PastEvent } from '../situations.ts';
 import { forRollback } from '../../../../builders/run-spec.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 const skipped = (why: string, ...vmids: readonly number[]): Required<World>['attempts'] =>
   Object.fromEntries(vmids.map((vmid) => [vmid, { outcome: { kind: 'skipped', why } }]));
@@ -134,7 +135,7 @@ test('names an unreachable storage if a failed guest needs it', () => {
 });
 
 test('offers a repair and an acceptance for a failed return', () => {
-  assert.deepEqual(findReturnFailure(returnStep, situate(two))?.reason, {
+  assert.deepEqual(withPlainText(findReturnFailure(returnStep, situate(two))?.reason), {
     headline: 'vm 101, vm 102 cannot migrate to pve1',
     evidence: 'vm 101: it failed; vm 102: it failed',
     advice: 'fix the cause on pve1, then: proxroll resume; or continue although guests fail there: proxroll resume --accept pve1/return',

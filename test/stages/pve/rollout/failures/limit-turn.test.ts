@@ -21,6 +21,7 @@ import {
 } from '../turn-events.ts';
 import { describeFailure, respondToFailure } from '../../../../../src/stages/pve/rollout/failures/failed-turn.ts';
 import { decideFailureResponse } from '../../../../../src/stages/pve/rollout/failures/failure-response.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 const db = { vmid: 102, kind: 'qemu', title: 'vm 102 (db)' } as const;
 const buildPause = (code: PauseCode): PauseError => new PauseError(code, { ...obstacle, advice: (retryCommand) => retryCommand });
@@ -124,9 +125,9 @@ const stuckDb = { vmid: 102, method: 'live-migration' };
 
 test('keeps a retry from restarting the same guests for a failed hook', async () => {
   const restarted = failOperation('shutdown');
-  assert.deepEqual(await findNewLimit(hookFailed, []), { ...common, skips: 'node' });
-  assert.deepEqual(await findNewLimit(hookFailed, restarted), { ...common, skips: 'node', isLasting: true });
-  assert.deepEqual(await findNewLimit(hookFailed, [...restarted, ...runGuestHook(1)], twoGuests), {
+  assert.deepEqual(withPlainText(await findNewLimit(hookFailed, [])), { ...common, skips: 'node' });
+  assert.deepEqual(withPlainText(await findNewLimit(hookFailed, restarted)), { ...common, skips: 'node', isLasting: true });
+  assert.deepEqual(withPlainText(await findNewLimit(hookFailed, [...restarted, ...runGuestHook(1)], twoGuests)), {
     ...common,
     skips: 'reboot',
     stuckGuests: [stuckDb],
@@ -134,7 +135,7 @@ test('keeps a retry from restarting the same guests for a failed hook', async ()
 });
 
 test('blames the guest whose move has failed', async () => {
-  assert.deepEqual(await findNewLimit(stuck, failOperation('live-migration'), twoGuests), {
+  assert.deepEqual(withPlainText(await findNewLimit(stuck, failOperation('live-migration'), twoGuests)), {
     ...common,
     skips: 'reboot',
     stuckGuests: [stuckDb],

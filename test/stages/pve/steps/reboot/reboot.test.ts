@@ -5,6 +5,7 @@ import { PauseError } from '../../../../../src/model/run/pause.ts';
 import { markNodeEligibleForKexec } from '../../../../../src/stages/pve/discovery/kernels/quick-boot-history.ts';
 import { assertNodeMayGoDown, readNodeDependencies, rebootHandler } from '../../../../../src/stages/pve/steps/reboot/reboot.ts';
 import { EngineHarness, type HarnessOptions } from '../../../../engine/harness.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 const step: RebootStep = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' };
 const [oldKernel, newKernel] = ['6.14.11-4-pve', '6.17.4-2-pve'];
@@ -439,7 +440,7 @@ for (const [fields, advice] of [
 ] as const)
   test(`advises "${advice}" if the node does not come back`, () => {
     const { code, reason } = rebootHandler.onTimeout({ ...step, ...fields }, 'no answer');
-    assert.deepEqual([code, reason.advice], ['reboot.deadline', advice]);
+    assert.deepEqual(withPlainText([code, reason.advice]), ['reboot.deadline', advice]);
   });
 
 async function beginOnBootedNode(harness: EngineHarness): ReturnType<typeof begin> {
@@ -478,13 +479,10 @@ test('does not reboot if all votes are present but the cluster has no quorum', a
   } as const;
   harness.faults.arm({ command: 'corosync-quorumtool', does, times: 100 });
   const { reason } = await harness.driveToPause(rebootHandler.run(step, memo, harness.context));
-  assert.deepEqual(
-    [reason.headline, reason.advice],
-    [
-      'cannot reboot pve2: the cluster has no quorum',
-      'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
-    ],
-  );
+  assert.deepEqual(withPlainText([reason.headline, reason.advice]), [
+    'cannot reboot pve2: the cluster has no quorum',
+    'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
+  ]);
 });
 
 for (const [how, yaml, fields] of [

@@ -7,6 +7,7 @@ import { readRecordedTrials } from '../../../../../src/stages/pve/discovery/kern
 import { canaryHandler } from '../../../../../src/stages/pve/steps/verify/canary.ts';
 import { packageSet } from '../../../../builders/cluster.ts';
 import { EngineHarness, type HarnessOptions } from '../../../../engine/harness.ts';
+import { withPlainText } from '../../../../support/plain-text.ts';
 
 const qemu = { name: 'pve-qemu-kvm', version: '10.1.2-4' };
 const restarts = { needsRestart: true };
@@ -150,7 +151,9 @@ test('makes the restart depend on the lock of the canary', async () => {
   const { guest, listDependencies } = await createTrial();
   guest.lock = 'backup';
   const fix = 'make sure that no task is using vm 120 (probe), then on pve2: qm unlock 120';
-  assert.deepEqual(await listDependencies(), [knownValue({ kind: 'lock', lock: 'backup', fix, provider: 'vm 120 (probe)' })]);
+  assert.deepEqual(withPlainText(await listDependencies()), [
+    knownValue({ kind: 'lock', lock: 'backup', fix, provider: 'vm 120 (probe)' }),
+  ]);
 });
 
 test('does not restart the canary after a request to pause', async () => {
@@ -182,7 +185,7 @@ test('blames the updates for a canary that is stopped after its restart', async 
   await trial.run();
   await trial.harness.advance(300_000);
   trial.stop();
-  assert.deepEqual(await trial.probe(), { yes: false, evidence: 'it is stopped', advice: repair });
+  assert.deepEqual(withPlainText(await trial.probe()), { yes: false, evidence: 'it is stopped', advice: repair });
 });
 
 for (const [what, breakStart, pause] of [
@@ -208,12 +211,12 @@ test('waits for a probe that passed before, and for a canary that has stopped ag
   const { probe, stop } = await createTrial(121);
   const waiting = { yes: false, isInterruptible: true, advice: repair };
   stop();
-  assert.deepEqual(await probe(hasRestarted), { ...waiting, evidence: 'it has stopped' });
+  assert.deepEqual(withPlainText(await probe(hasRestarted)), { ...waiting, evidence: 'it has stopped' });
   const trial = await createTrial();
   await trial.recordBaseline(['guest-agent']);
   trial.stop();
   const { evidence, ...result } = { evidence: '', ...(await trial.probe(hasRestarted)) };
-  assert.deepEqual(result, waiting);
+  assert.deepEqual(withPlainText(result), waiting);
   assert.match(evidence, /agent/);
 });
 
