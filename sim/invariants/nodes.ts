@@ -282,7 +282,7 @@ export function checkReportedNodesPatched(history: RunHistory): string | undefin
       journal.slice(index).some((later) => later.event.type === 'run.began') ||
       history.processes.some((process) => process.isStartedByTimer && process.atMs > atMs);
     const states = (isFollowed ? patchStates : undefined) ?? capturePatchStates(history);
-    const past = journal.slice(0, index);
+    const past = journal.slice(0, index + 1);
     const what = findUnpatchedMachine(
       event,
       states,
