@@ -91,6 +91,6 @@ export function formatPackageRollbackAdvice(node: string, suspects: readonly Sus
   const { name = 'NAME', version = 'VERSION' } = first ?? {};
   const alternatives = others.length === 0 ? '' : ` (or ${others.map((other) => other.name).join(', ')})`;
   return undoable.length > 0
-    ? rich`to go back: ${cmd`proxroll rollback ${node} --package ${name}${alternatives}`}`
+    ? rich`to go back: ${cmd`proxroll rollback ${node} --package ${name}`}${alternatives}`
     : rich`to go back, install the previous ${name}${alternatives} on ${node} with apt, and keep the new one out: ${cmd`proxroll reject ${name} ${version}`}`;
 }

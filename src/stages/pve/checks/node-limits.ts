@@ -16,6 +16,7 @@ import { hideFollowOnFindings } from './follow-on-findings.ts';
 import { runPreflightChecks, type CheckName } from './preflight.ts';
 import { mayPatchGuest } from './run-scope.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
+import { joinText, listDistinctTexts } from '../../../model/text/rich-text.ts';
 
 /**
  * What a finding about one node or its guests skips. Any other check may show a failed node, an update that does harm or a cluster without
@@ -140,12 +141,13 @@ function isPartOfSetUp(blocker: Finding, cluster: ClusterState, config: RunConfi
 type Obstacle = Pick<NodeLimit, 'headline' | 'evidence' | 'advice' | 'checks'>;
 
 export function summarizeBlockers(blockers: readonly Finding[]): Obstacle {
-  const join = (field: 'headline' | 'evidence' | 'advice'): string =>
+  const join = (field: 'headline' | 'evidence'): string =>
     [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
+  const advice = listDistinctTexts(blockers.map((blocker) => blocker.advice)).filter((text) => text !== '');
   return {
     headline: join('headline'),
     evidence: join('evidence'),
-    advice: join('advice'),
+    advice: joinText(advice, '; '),
     checks: [...new Set(blockers.map(({ check }) => check))],
   };
 }

@@ -76,7 +76,7 @@ export const canaryHandler: StepHandler<CanaryStep, { needsRestart: boolean }> =
   pollMs: 3000,
   // Only a probe that has seen the restarted canary fail gives this advice. Any other timeout says nothing about the updates.
   onTimeout: (step, evidence, advice) =>
-    advice === repairAdvice
+    String(advice) === String(repairAdvice)
       ? createFailurePause(step, 'does not work after its restart', evidence)
       : createNotTriedPause(step, { evidence, remedy: advice ?? 'fix the cause' }),
 };
