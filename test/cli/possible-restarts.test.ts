@@ -175,8 +175,8 @@ test('names all interrupted guests in a mail, and shortens the list for chat ser
     await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.policy.all: shutdown', mail }),
   );
   const [full, short] = [facts, brief].map((list) => list?.find(({ name }) => name === 'guests down')?.value);
-  assert.match(String(full ?? ''), /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
-  assert.match(String(short ?? ''), /ct 112 \(app\) and 1 more for several minutes$/);
+  assert.match(String(full), /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
+  assert.match(String(short), /ct 112 \(app\) and 1 more for several minutes$/);
 });
 
 test('says that a guest may restart twice if its node stops it too', async () => {

@@ -206,7 +206,7 @@ test('a run that waits for its window with a migrated guest lets only the schedu
   program.world.guest(121).refusal = undefined;
   await site.waitUntil('01T09:00');
   await site.type('resume');
-  assert.match(String(site.messages.at(-1)?.facts.find(({ name }) => name === 'holds up')?.value ?? ''), /^schedule spare;/);
+  assert.match(String(site.messages.at(-1)?.facts.find(({ name }) => name === 'holds up')?.value), /^schedule spare;/);
   assert.doesNotMatch(await site.type('status'), /Schedule nightly.*held up.*Schedule monthly/);
   await site.fireTimer('02T04:00', '03T06:00');
   await site.type('run --yes --schedule nightly');

@@ -61,7 +61,7 @@ test('every view names a lost storage and the suspect packages, until the storag
   const [message] = await refreshNextDay();
   const finding = /storage shared is not available on pve3; suspect: kernel 6\.14\.11-5-pve, pve-firmware 3\.17-2/i;
   assert.equal(message?.code, 'node-health');
-  for (const part of [finding, /next: .*proxroll rollback pve3$/]) assert.match(String(message.facts[0]?.value ?? ''), part);
+  for (const part of [finding, /next: .*proxroll rollback pve3$/]) assert.match(String(message.facts[0]?.value), part);
   for (const line of ['status', 'updates', 'updates pve3', 'check']) assert.match(await read(line), finding, line);
   assert.match(await read('updates --json'), /"status": "got-worse".*"holdsKernel": true/);
   assert.match(await read('metrics'), /proxroll_update_status\{[^}]*machine="pve3"[^}]*status="got-worse"[^}]*\} 1/);

@@ -279,7 +279,7 @@ test('blocks while updates of Proxmox VE 8 are pending', async () => {
 test('requires Ceph 19.2 first, and tells the order', async () => {
   const { findings } = await check(await createCluster({ nodes: { pve1: { osds: [0] }, pve2: { osds: [1] }, pve3: { osds: [2] } } }));
   assert.deepEqual(listTitles({ findings }), ['blocker release-ceph: pve1, pve2 and pve3: Ceph must be upgraded to 19.2 (Squid) first']);
-  assert.match(String(findings[0]?.advice ?? ''), /restart all monitors.*managers.*OSDs/);
+  assert.match(String(findings[0]?.advice), /restart all monitors.*managers.*OSDs/);
 });
 
 test('blocks on a node that cannot be reached, and on an excluded one', async () => {
@@ -475,5 +475,5 @@ test('an ordinary check points to the release check', async () => {
   const pending = [{ name: 'pve-manager', to: '9.0.10' }];
   const program = await createCluster({ due: ['pve2'], nodes: { pve2: { pending } } });
   const { findings } = fromStored(JSON.parse((await program.calls(['check', '--json'])).out), commandOutputLayout) as ReleaseAssessment;
-  assert.match(String(findings.find(({ check: name }) => name === 'packages')?.advice ?? ''), /proxroll check --release 9$/);
+  assert.match(String(findings.find(({ check: name }) => name === 'packages')?.advice), /proxroll check --release 9$/);
 });

@@ -141,7 +141,7 @@ test('reports a paused run as a blocker and explains how to resume it', async ()
   const { messages } = await look();
   const [message] = messages.filter(({ kind }) => kind === 'planned');
   assert.match(message?.outcome ?? '', /^will not start on Mon 04:00: run \S+ is paused$/);
-  assert.match(String(message?.facts[0]?.value ?? ''), /proxroll resume.*proxroll cancel/);
+  assert.match(String(message?.facts[0]?.value), /proxroll resume.*proxroll cancel/);
 });
 
 test('a run that the timer continues needs no other approval', async () => {

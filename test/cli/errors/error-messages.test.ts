@@ -14,6 +14,7 @@ import { PauseError } from '../../../src/model/run/pause.ts';
 import { ShellError } from '../../../src/ports/shell.ts';
 import { DiskFullError } from '../../../src/ports/store.ts';
 import { JournalDamagedError } from '../../../src/engine/journal/journal.ts';
+import { cmd, rich } from '../../../src/model/text/rich-text.ts';
 
 const answer = { exitCode: 100, stdout: '', stderr: 'E: Unable to fetch some archives\n', tookMs: 5 };
 const options = { width: 100, debug: false };
@@ -63,7 +64,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     new PauseError('drain.refused', {
       headline: 'guest 101 stays on pve1',
       evidence: 'storage local-lvm is not shared',
-      advice: 'move its disk, then: proxroll resume',
+      advice: rich`move its disk, then: ${cmd`proxroll resume`}`,
     }),
     4,
     [

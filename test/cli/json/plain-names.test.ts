@@ -5,13 +5,14 @@ import { createAllStagesService } from '../../builders/all-stages-service.ts';
 import { readJournalFixtures } from '../../compatibility/journal-fixtures.ts';
 import { parseJournal } from '../../../src/engine/journal/journal.ts';
 import { runFakeCli } from '../fake-environment.ts';
+import { cmd, rich, type RichText } from '../../../src/model/text/rich-text.ts';
 
 test('prints a renamed field under both names, and below each only the names of its generation', () => {
-  const row = object<{ readonly why: string; readonly remedy: string }>({
+  const row = object<{ readonly why: string; readonly remedy: RichText }>({
     why: [text, 'Why.', { as: 'reason' }],
     remedy: [advice, 'The fix.', { formerly: 'lift' }],
   });
-  const rows = [{ why: 'held', remedy: 'release it: proxroll unhold pve2' }];
+  const rows = [{ why: 'held', remedy: rich`release it: ${cmd`proxroll unhold pve2`}` }];
   const type = object<{ readonly skipped: typeof rows }>({ skipped: [list(row), 'The rows.', { formerly: 'left' }] });
   assert.deepEqual(renderJson(type, { skipped: rows }), {
     skipped: [{ reason: 'held', remedy: 'release it: proxroll unhold pve2', commands: ['proxroll unhold pve2'] }],
