@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { mayIgnoreMaintenanceWindows } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
-import { getStepKindWithoutStage, type StepName } from '../../model/plan/step.ts';
+import { hasStepRole, type Step } from '../../model/plan/step.ts';
 import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { executeRun, type RunOptions, type RunExecutionResult } from '../run-execution/execute-run.ts';
 import { Journal, JournalDamagedError } from '../journal/journal.ts';
@@ -101,7 +101,9 @@ function formatRetryCommand(mode: 'resume' | 'cancel' | 'begin' | RollbackHandov
   return mode === 'cancel' ? cmd`proxroll cancel` : cmd`proxroll resume`;
 }
 
-const preparationSteps = new Set<StepName>(['refresh', 'fetch', 'balancer-off']);
+function isPreparationStep(step: Step): boolean {
+  return hasStepRole(step, 'refresh', 'download') || step.kind === 'balancer-off';
+}
 
 /**
  * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.
@@ -113,9 +115,7 @@ function isFreshFromPause({ phase, pauses, steps }: RunState, timeline: Timeline
   const hasRunSince = (stepState: StepState): boolean =>
     stepState.status !== 'waiting' &&
     isAtOrAfter(timeline, stepState.status === 'done' ? stepState.endedAtMs : stepState.startedAtMs, resumedAtMs);
-  return ![...steps.values()].some(
-    (stepState) => !preparationSteps.has(getStepKindWithoutStage(stepState.step.kind)) && hasRunSince(stepState),
-  );
+  return ![...steps.values()].some((stepState) => !isPreparationStep(stepState.step) && hasRunSince(stepState));
 }
 
 /**
