@@ -47,7 +47,7 @@ export function assessGuestRelease(input: GuestAssessmentInput): GuestReleaseAss
   };
   const findings = [...input.runFindings, ...listProblems(input).map(toFinding)];
   const blocked = findings.some(isBlockingFinding);
-  const check = { where: cluster.ownNode, command };
+  const check = { where: cluster.ownNode, command: String(command) };
   const plan: NodeReleasePlan = {
     node: title,
     phase: facts.phase === 'unsupported' ? 'unknown' : facts.phase,
