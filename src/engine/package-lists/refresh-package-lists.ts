@@ -16,6 +16,7 @@ import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { canNodeDoWithout } from './node-repositories.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
 
 export interface ListRefreshResult {
   /** A finding for each machine whose lists could not be refreshed. */
@@ -79,7 +80,7 @@ function describeRefreshFailure(
       ...(failure.isOutage ? { passes: true } : {}),
       headline: `the package lists of ${on.name} could not be refreshed, so more updates may be pending than are shown`,
       evidence: failure.evidence,
-      advice: `to see the error, run this on ${on.name}: ${refresh.join(' ')}`,
+      advice: rich`to see the error, run this on ${on.name}: ${cmd`${refresh.join(' ')}`}`,
     },
   ];
 }
