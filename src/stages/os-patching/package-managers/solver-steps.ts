@@ -55,7 +55,7 @@ export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, re
       onTimeout: createPauseOnTimeoutHandler(
         'refresh.failed',
         (node) => `the package lists of ${node} could not be refreshed`,
-        `on the machine: ${refreshArgv.join(' ')}`,
+        rich`on the machine: ${cmd`${refreshArgv.join(' ')}`}`,
       ),
     },
   );
