@@ -6,24 +6,34 @@ import type { StateStore } from '../../ports/store.ts';
 import { decodeInventory, serializeInventory } from './inventory-format.ts';
 import { fitInventory, inventoryLimits } from './inventory-limits.ts';
 import { restoreCommands } from '../../model/text/command-ranges.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 /** The file has a folder of its own, because the web UI is given access to whole folders. */
 export const inventoryPath = 'inventory/inventory.json';
 
-const refreshHint = 'run: proxroll updates --refresh';
+/** If it is unknown, `explanation` is its `why` with the command marked. */
+export type StoredInventory = QueryResult<Inventory> & { readonly explanation?: RichText };
+
+const refreshHint = rich`run: ${cmd`proxroll updates --refresh`}`;
+
+function explainUnknown(explanation: RichText): StoredInventory {
+  return { ...unknownValue(String(explanation)), explanation };
+}
 
 /** Reads the inventory. If the file is missing, unreadable or damaged, the result is unknown and its reason says what to do. */
-export async function readInventory(store: StateStore): Promise<QueryResult<Inventory>> {
+export async function readInventory(store: StateStore): Promise<StoredInventory> {
   let content: string | undefined;
   try {
     content = await store.readPart(inventoryPath, 'beginning', inventoryLimits.fileBytes + 1);
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
-    return unknownValue(`the update inventory cannot be read (${error.message}); ${refreshHint}`);
+    return explainUnknown(rich`the update inventory cannot be read (${error.message}); ${refreshHint}`);
   }
-  if (content === undefined) return unknownValue(`the machines have not been checked for updates yet; ${refreshHint}`);
+  if (content === undefined) return explainUnknown(rich`the machines have not been checked for updates yet; ${refreshHint}`);
   const inventory = parseInventory(content);
-  return inventory.known ? inventory : unknownValue(`the update inventory is damaged (${inventory.why}); to rebuild it, ${refreshHint}`);
+  return inventory.known
+    ? inventory
+    : explainUnknown(rich`the update inventory is damaged (${inventory.why}); to rebuild it, ${refreshHint}`);
 }
 
 /** Returns a short text that changes with every refresh, so that a reader that polls need not parse the file each time. */

@@ -10,7 +10,7 @@ import {
   type UpdateCounts,
 } from '../../model/inventory/status.ts';
 import { describeWorsening } from '../../model/inventory/worsening.ts';
-import type { QueryResult } from '../../model/query-result.ts';
+import type { StoredInventory } from '../../engine/inventory/inventory-file.ts';
 import { formatDuration, formatShortList, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTable, type TextTableColumn } from '../terminal/table.ts';
@@ -31,12 +31,12 @@ import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.t
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
-  stored: QueryResult<Inventory>,
+  stored: StoredInventory,
   nowMs: number,
   options: TextOutputOptions,
   problems: readonly MachineProblem[] = [],
 ): string {
-  if (!stored.known) return formatHeadline(`unknown, because ${stored.why}`, 'yellow', options).join('\n');
+  if (!stored.known) return formatHeadline(rich`unknown, because ${stored.explanation ?? stored.why}`, 'yellow', options).join('\n');
   const assessment = assessInventory(stored.value, nowMs, problems);
   return formatSummary(stored.value, assessment, nowMs, options, rich` Details: ${cmd`proxroll updates`}`).join('\n');
 }

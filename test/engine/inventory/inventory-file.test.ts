@@ -78,6 +78,7 @@ for (const [damage, content, why] of [
     assert.deepEqual(await readContent(content), {
       known: false,
       why: `the update inventory is damaged (${why}); to rebuild it, run: proxroll updates --refresh`,
+      explanation: rich`the update inventory is damaged (${why}); to rebuild it, run: ${cmd`proxroll updates --refresh`}`,
     });
   });
 
