@@ -9,6 +9,7 @@ import { secretPlaceholder } from '../../../src/model/text/redact.ts';
 import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
 import { buildNodeStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const guests = { 120: { kind: 'lxc', name: 'dns', on: 'pve2' }, 110: { kind: 'lxc', name: 'ca', on: 'pve2' } };
 const { world } = parseScenario(
@@ -61,7 +62,7 @@ test('a pause shows every difference, offers its id and leaves the plan as it is
   const evidence = 'pve2: added: -libold1; no longer pending: none; pve2: restarts ct 120 (dns)';
   const id = reason.acceptable?.[0]?.id;
   assert.equal(code, 'plan.moved');
-  assert.deepEqual(reason, {
+  assert.deepEqual(withPlainText(reason), {
     headline: 'the run would now do more than its plan announced',
     evidence,
     advice: `to continue with these changes: proxroll resume --accept ${id}; or end the run: proxroll cancel`,

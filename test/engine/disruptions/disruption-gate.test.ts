@@ -4,6 +4,7 @@ import { findDependencyObstacle } from '../../../src/engine/disruptions/disrupti
 import type { Obstacle } from '../../../src/engine/disruptions/obstacles.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { busyBackupServer, failToConnect, ScriptedStep, type Script } from '../scripted-step.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 async function askGate(script: Script): Promise<Obstacle | undefined> {
   const { harness, step } = await ScriptedStep.plan({ kind: 'reboot', config: { deadlines: { drain: 45 } }, ...script });
@@ -22,7 +23,7 @@ for (const [kind, minutes, headline] of [
   test(`holds ${kind} back for ${minutes} minutes while a backup runs`, async () => {
     const obstacle = await askGate({ kind, dependencies: () => busyBackupServer });
     assert.deepEqual([obstacle?.kind, obstacle?.timeoutMs, obstacle?.pause.code], ['dependency', minutes * 60_000, 'reboot.unsafe']);
-    assert.deepEqual(obstacle?.pause.reason, {
+    assert.deepEqual(withPlainText(obstacle?.pause.reason), {
       headline,
       evidence: 'its backup server is running 1 task',
       advice: 'wait until the backup server is idle; then: proxroll resume',

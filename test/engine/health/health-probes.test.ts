@@ -17,6 +17,7 @@ import type { GuestHealthBaseline, HealthBaseline, MachineBaseline } from '../..
 import { clusterState, guest as buildGuest } from '../../builders/cluster.ts';
 import { EngineHarness } from '../harness.ts';
 import { summarizeWorkloads, webServerWorkloads } from '../../builders/workloads.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const address = '10.99.7.20';
 const title = 'vm 120 (shop)';
@@ -209,7 +210,7 @@ for (const [what, spec, advice] of [
     const harness = await createHarness(spec);
     harness.faults.arm({ times: Infinity, does: { kind: 'fails', as: 'no-answer', when: 'before' } });
     const { reason } = await harness.driveToPause(startTaking(harness));
-    assert.deepEqual([reason.advice, Math.floor(harness.elapsedMs / 60_000)], [advice, 2]);
+    assert.deepEqual(withPlainText([reason.advice, Math.floor(harness.elapsedMs / 60_000)]), [advice, 2]);
   });
 
 test('enters an enrolled container, which needs no agent', async () => {

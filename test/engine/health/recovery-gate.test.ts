@@ -22,6 +22,7 @@ import { patchRunStages } from '../../../src/stages/index.ts';
 import { listPassingServiceChecks } from '../../../src/stages/os-patching/health/service-probes.ts';
 import { EngineHarness } from '../harness.ts';
 import { summarizeWorkloads, webServerWorkloads } from '../../builders/workloads.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const address = '10.99.7.20';
 const withAgent: GuestSpec = { on: 'pve2', config: { agent: '1' }, inside: {} };
@@ -168,7 +169,7 @@ for (const [guestsDown, headline, evidence, it] of [
     for (const vmid of guestsDown) harness.world.guest(vmid).hangs = true;
     const { code, reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context));
     const advice = `bring ${it} back first, because proxroll resume continues the run without waiting for ${it} again`;
-    assert.deepEqual([code, reason], ['guest.unresponsive', { headline, evidence, advice, guestsDown }]);
+    assert.deepEqual(withPlainText([code, reason]), ['guest.unresponsive', { headline, evidence, advice, guestsDown }]);
     assert.equal(Math.floor(harness.elapsedMs / 60_000), 3);
     assert.equal(harness.listEvents('warned')[0]?.headline, `waiting up to 3 min for restarted guests: ${evidence}`);
   });

@@ -99,7 +99,7 @@ test('advises waiting for the next window only if some window is long enough', a
   assert.match(String(await readAdvice('sun 03:45-04:30')), /or wait: proxroll.timer will resume the run in the next window/);
   assert.match(String(await readAdvice('sun 04:00-04:30', 'first saturday 23:30-00:15')), /or wait/);
   assert.equal(
-    await readAdvice('sun 04:00-04:30', 'daily 12:00-12:44'),
+    String(await readAdvice('sun 04:00-04:30', 'daily 12:00-12:44')),
     'waiting does not help, because the longest window has only 44 min; to continue outside the windows: proxroll resume --now; or make a window longer',
   );
 });
@@ -145,7 +145,7 @@ test('replaces the date in the advice of a run that waits for its window, and le
     /^proxroll.timer will resume the run in the next window, on Sun 2026-03-15 \d\d:\d\d; to continue outside the windows: proxroll resume --now$/,
   );
   assert.equal(
-    withCurrentResumeDate(state, listSchedules()).paused?.advice,
+    String(withCurrentResumeDate(state, listSchedules()).paused?.advice),
     'proxroll.timer will resume the run in the next window in which it may start runs; to continue outside the windows: proxroll resume --now',
   );
   assert.equal(withCurrentResumeDate(state, listSchedules()).paused?.evidence, 'when the run paused, the next one was 45 min away');

@@ -155,7 +155,7 @@ for (const [began, scope, advice] of restarts)
 test('advises to repeat a rollback whose confirmed plan has changed', async () => {
   const harness = await createRun({ began: { rollback, approved: otherDigest } });
   const { reason } = await harness.driveToPause(admit(harness, operator));
-  assert.equal(reason.advice, 'review and confirm the new plan: proxroll rollback pve2');
+  assert.equal(String(reason.advice), 'review and confirm the new plan: proxroll rollback pve2');
 });
 
 const records: readonly [title: string, options: HarnessOptions, trigger: RunTrigger, isSamePlan: boolean, isNamed: boolean][] = [

@@ -13,6 +13,7 @@ import type { Rollback } from '../../../src/model/run/rollback.ts';
 import type { TemporaryChange } from '../../../src/model/run/temporary-change.ts';
 import { buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const run = '20260301-0400-0a84';
 const request = { node: 'pve2' };
@@ -75,10 +76,9 @@ test('refuses if another plan was confirmed', async () => {
   const { harness, admit } = await create();
   const other = await harness.drive(savePlanByDigest(harness.runtime.ports.store, buildTestPlan()));
   const refusal = await admit({ plan: other });
-  assert.deepEqual(
-    refusal.findings.map(({ check, severity, subject, advice }) => [check, severity, subject, advice]),
-    [['rollback', 'blocker', 'pve2', 'review and confirm the new plan: proxroll rollback pve2']],
-  );
+  assert.deepEqual(withPlainText(refusal.findings.map(({ check, severity, subject, advice }) => [check, severity, subject, advice])), [
+    ['rollback', 'blocker', 'pve2', 'review and confirm the new plan: proxroll rollback pve2'],
+  ]);
 });
 
 test('continues a handover that has begun only for the same request and the same confirmed plan', async () => {

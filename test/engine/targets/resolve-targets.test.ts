@@ -9,6 +9,7 @@ import { selectTargets } from '../../../src/stages/os-patching/selection/select-
 import { config, guest } from '../../builders/cluster.ts';
 import { EngineHarness } from '../harness.ts';
 import { assertProperty } from '../../support/property.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const candidates: TargetCandidates = {
   config: config({
@@ -154,17 +155,20 @@ test('lists a target that has vanished since the start, and does not take the gu
     machines: [{ title: 'ct 110 (other)' }, { title: 'ct 111 (wiki)' }],
     skippedMachines: ['ct 112 (shop)', 'ct 113 (blog)'].map((subject) => ({ subject, why: 'stopped' })),
   };
-  assert.deepEqual(selectTargets(selection, 'guests', { requested: ['type:ct'], nodes: [], machines, unpatchedGuests: [] }), {
-    machines: [{ title: 'ct 111 (wiki)' }],
-    skippedMachines: [
-      { subject: 'ct 112 (shop)', why: 'stopped' },
-      {
-        subject: 'ct 110 (pihole)',
-        why: 'this target can no longer be found in the cluster or in the configuration',
-        remedy: 'proxroll plan',
-      },
-    ],
-  });
+  assert.deepEqual(
+    withPlainText(selectTargets(selection, 'guests', { requested: ['type:ct'], nodes: [], machines, unpatchedGuests: [] })),
+    {
+      machines: [{ title: 'ct 111 (wiki)' }],
+      skippedMachines: [
+        { subject: 'ct 112 (shop)', why: 'stopped' },
+        {
+          subject: 'ct 110 (pihole)',
+          why: 'this target can no longer be found in the cluster or in the configuration',
+          remedy: 'proxroll plan',
+        },
+      ],
+    },
+  );
 });
 
 test('finds a target whose name was unknown at the start', () => {

@@ -42,7 +42,7 @@ test('points to the sudo rule instead of the SSH log if the login works but sudo
   const error = new ShellError('login', 'pve2', ['true'], 'sudo: a password is required', { isSudoRefusal: true });
   const { reason } = createUnresponsiveHostPause('pve2', error, '');
   assert.equal(reason.headline, 'pve2 lacks the sudo rule for its SSH user');
-  assert.equal(reason.advice, 'let that user run every command on pve2 without a password, then: proxroll resume');
+  assert.equal(String(reason.advice), 'let that user run every command on pve2 without a password, then: proxroll resume');
 });
 
 test('warns about an unreachable node within a minute, but not about a brief interruption', () => {
