@@ -22,7 +22,7 @@ test('does not modify an earlier state when more entries are read', () => {
     const before = structuredClone(held);
     const add = createJournalReducer(held);
     for (const entry of entries.slice(middle)) add(entry);
-    assert.deepEqual(held, before);
+    assert.deepEqual(structuredClone(held), before);
   }
 });
 
