@@ -44,6 +44,7 @@ import { deleteDownloads } from './delete-downloads.ts';
 import { queryAllNonNodeStages, getStageResultsOrEmpty } from '../planning/query-stages.ts';
 import { planMachines } from '../planning/build-plan.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { formatSkipReason } from '../../model/plan/skip-causes.ts';
 
 /**
  * Runs every stage, skipping the steps that the journal already records as done.
@@ -232,7 +233,7 @@ export async function concludeRun(context: RunContext): Promise<RunEventPayload<
       ...formatUnrevertedChanges(temporaryChanges, context.state()),
       ...listSkippedMachines(context.state())
         .filter((entry) => !isSkippedAsUpToDate(entry) && entry.awaitsNextRestart !== true)
-        .map((entry) => `${entry.subject}: ${entry.why}`),
+        .map((entry) => rich`${entry.subject}: ${formatSkipReason(entry)}`),
       ...listSkippedUpdatesOfPlannedMachines(plan).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => rich`${done.node}: ${why}`)),
       ...(after === undefined ? [] : listPostRunGuestProblems(after, temporaryChanges)),
