@@ -9,6 +9,7 @@ import { createHttpClient } from '../../src/adapters/network/http-client.ts';
 import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { createTicket, startFakeProxmoxLogin } from '../web/fake-proxmox-login.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { cmd, rich } from '../../src/model/text/rich-text.ts';
 
 const pending = [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian:13.2/stable' }];
 const toSeconds = (time: string) => Date.parse(`${time}Z`) / 1000;
@@ -169,7 +170,7 @@ test('every view says that a paused run holds up another schedule, until it is c
   program.onRunEvent = () => undefined;
   assert.deepEqual(sent.splice(0).at(-1)?.facts.at(-1), {
     name: 'holds up',
-    value: 'schedules nightly and nodes; to continue it: proxroll resume; to end it: proxroll cancel',
+    value: rich`schedules nightly and nodes; to continue it: ${cmd`proxroll resume`}; to end it: ${cmd`proxroll cancel`}`,
   });
   await waitUntil('2026-03-03T20:00');
   await type('notify plan');

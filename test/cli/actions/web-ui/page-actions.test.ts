@@ -12,6 +12,7 @@ import { administrator, auditor, noAccess, type Acl } from '../../../web/fake-pr
 import { createPausingService } from '../../pausing-service.ts';
 import { SimulatedProgram } from '../../simulated-program.ts';
 import { runFakeCli, unusedPageHooks } from '../../fake-environment.ts';
+import { cmd, rich } from '../../../../src/model/text/rich-text.ts';
 
 const make = (config = '{}', more: { readonly pace?: number } = {}) =>
   SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config, ...more });
@@ -126,7 +127,7 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   assert.deepEqual(await service.wishes({ ...resume, pausedAtMs: 1 }, allowed), {
     refused: 'proxroll refused the request',
     evidence: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
-    advice: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+    advice: rich`reload the page, or ask an administrator to read: ${cmd`journalctl -u "proxroll-page-act@*"`}`,
   });
   assert.deepEqual(await service.wishes(resume, allowed), { said: 'The run continues' });
   await service.ends();
