@@ -164,7 +164,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
     throw new CommandRefusedError(
       `${machine.name} did not present a host key`,
       error.message,
-      `check that it is running and reachable: ssh ${formatSshLogin(machine)}`,
+      rich`check that it is running and reachable: ${cmd`ssh ${formatSshLogin(machine)}`}`,
     );
   });
   return {

@@ -2,7 +2,7 @@
 import { pluralize } from '../../model/text/format.ts';
 import { formatFindings, type TextOutputOptions } from '../../report/plan/findings.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
-import { wrapText, wrapWithIndent } from '../../report/terminal/text-layout.ts';
+import { wrapText } from '../../report/terminal/text-layout.ts';
 import type { NodeReleasePlan, ReleaseAssessment } from '../../stages/pve/release-upgrade/assess.ts';
 import { newRelease, releaseCheckCommand } from '../../model/cluster/supported-upgrade.ts';
 import { interruptedUpgradeRepair } from '../../stages/pve/release-upgrade/steps.ts';
@@ -73,11 +73,15 @@ const precautions =
 /** Commands are neither wrapped nor indented, and all other lines are shell comments, so that pasting too much does no harm. */
 function formatNodePlan({ node, phase, repositories, steps }: NodeReleasePlan, { width, colour }: TextOutputOptions): string {
   const colourize = createColourizer(colour);
-  const comment = (text: string) => wrapWithIndent('# ', text, width).map((line) => colourize('dim', `#${line.slice(1)}`));
+  const comment = (text: RichText) => wrapText(text, Math.max(20, width - 2)).map((line) => colourize('dim', `# ${line}`));
   return [
     colourize('bold', `### ${node}: ${phaseDescriptions[phase]}`),
     ...(repositories.length === 0 ? [] : comment('Its repositories will be as follows. Options and passwords are kept, but not shown.')),
     ...repositories.map((line) => `#   ${line}`),
-    ...steps.flatMap(({ where, description, command }, index) => ['', ...comment(`${index + 1}. On ${where}: ${description}.`), command]),
+    ...steps.flatMap(({ where, description, command }, index) => [
+      '',
+      ...comment(rich`${index + 1}. On ${where}: ${description}.`),
+      command,
+    ]),
   ].join('\n');
 }

@@ -12,11 +12,12 @@ import { isBeforeUpgrade } from './phase.ts';
 import { newRelease, oldRelease, releaseUpgradeUnit } from '../../../model/cluster/supported-upgrade.ts';
 import { formatSedExpression, type TranslatedSourceFile } from './source-translation.ts';
 import type { SystemdUnitState } from '../../../clients/linux/systemd/systemd.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export interface ReleaseStep {
   /** The node or guest on which the administrator types the command, as root. */
   readonly where: string;
-  readonly description: string;
+  readonly description: RichText;
   /** One shell command, which may contain a here-document. */
   readonly command: string;
 }
@@ -168,7 +169,7 @@ const startUpgrade: ReleaseCommand = {
  */
 export function buildWaitCommand(releasePackage: string, major: number): ReleaseCommand {
   return {
-    description: `Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run journalctl -fu ${releaseUpgradeUnit} in another shell`,
+    description: rich`Wait until the upgrade has finished; you can repeat this command. To watch the upgrade, run ${cmd`journalctl -fu ${releaseUpgradeUnit}`} in another shell`,
     command:
       `until systemctl show -p ActiveState ${releaseUpgradeUnit} | grep -qE '=(inactive|failed)'; do sleep 5; done; ` +
       `systemctl show -p Result ${releaseUpgradeUnit} | grep -q =success && dpkg-query -W ${releasePackage} | grep -q '\\s${major}\\.' && ` +
