@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { findUnexpectedPackageRemovals, type PackageChange } from '../../src/model/packages/package-set.ts';
+import type { PackageChange } from '../../src/model/packages/package-set.ts';
+import { findUnexpectedPackageRemovals } from '../../src/model/packages/allowed-removals.ts';
 import { describeLibraryRenames, isVersionedLibrary } from '../../src/model/packages/library-renames.ts';
 
 function isAllowed(removed: string, name: string, more: Partial<PackageChange> = {}): boolean {

@@ -12,7 +12,7 @@ import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listBackupWarnings } from '../../stages/os-patching/backup/plan-warnings.ts';
-import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/start-conditions.ts';
+import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/holds.ts';
 import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';

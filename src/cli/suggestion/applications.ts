@@ -1,4 +1,4 @@
-/** Recognises what a guest runs, by the names of its services, containers and programs. */
+/** Recognises databases, mail servers and file servers by the names of a guest's services, containers and programs. */
 import type { ListeningPort } from '../../clients/linux/os-facts.ts';
 
 export type DataServer = 'database' | 'mail server' | 'file server';
@@ -26,17 +26,4 @@ export function findDataServer(programs: readonly string[], listeners: readonly 
   const smtp = listeners.filter(({ place }) => place.endsWith(':25'));
   const receivesMail = smtp.length === 0 ? runs(mailTransferAgents) : smtp.some(({ place }) => !/^(127\.|\[::1\])/.test(place));
   return server ?? (receivesMail ? 'mail server' : undefined);
-}
-
-export interface RecipeSuggestion {
-  readonly settings: readonly string[];
-  /** What the owner should know before turning it on. */
-  readonly note?: string;
-}
-
-export function findApplicationRecipe(services: readonly string[], hasDockerContainers: boolean): RecipeSuggestion | undefined {
-  if (services.some((name) => name.startsWith('pihole-FTL')))
-    return { settings: ["update: 'recipe:pihole'", "checks: ['dns:///example.org']"] };
-  if (!hasDockerContainers) return undefined;
-  return { settings: ["update: 'recipe:docker-compose /FOLDER'"], note: 'see "docker compose ls" for the folders' };
 }

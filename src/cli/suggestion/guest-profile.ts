@@ -1,12 +1,7 @@
 /** Reads what decides the suggested settings of a guest. Nothing is changed. */
 import { optionalQuery, runQueries } from '../../clients/core/query.ts';
-import {
-  applianceDetectionFilesQuery,
-  detectVendorApplianceName,
-  listeningPortsQuery,
-  osReleaseQuery,
-  type OsRelease,
-} from '../../clients/linux/os-facts.ts';
+import { listeningPortsQuery, osReleaseQuery, type OsRelease } from '../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../clients/linux/appliance-detection.ts';
 import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
@@ -20,7 +15,8 @@ import { findSystemRecipe, isHomeAssistantOs, suggestCommandSettings } from '../
 import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-hazard.ts';
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
-import { findApplicationRecipe, findDataServer, type DataServer, type RecipeSuggestion } from './applications.ts';
+import { findDataServer, type DataServer } from './applications.ts';
+import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 
 export interface GuestProfile {
   readonly guest: GuestFacts;

@@ -6,8 +6,8 @@ import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
-import { driverPackagePatterns } from '../../model/packages/drivers.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { rebootRequiringPackagePatterns } from '../../model/reboot-required/reboot-packages.ts';
 
 /** Returns the output of `dpkg --audit`, which is empty if all packages are fully installed. */
 export const dpkgAuditQuery: Query<string> = rawQuery(
@@ -145,33 +145,6 @@ export const rebootRequestingPackagesQuery: Query<readonly string[]> = rawQuery(
 
 /** Maps a package name without architecture to the time of its last installation or upgrade, in seconds since the epoch. */
 export type PackageInstallTimes = Readonly<Record<string, number>>;
-
-/**
- * Upgrading one of these packages requires a reboot. Kernels are not listed, because they are checked by comparing the running kernel with
- * the one that would boot.
- */
-const corePackagePatterns = [
-  'intel-microcode',
-  'amd64-microcode',
-  'pve-firmware',
-  'firmware-*',
-  'libc6',
-  'systemd',
-  'dbus',
-  'dbus-broker',
-  'zfs-initramfs',
-  'zfsutils-linux',
-] as const;
-
-/** These wildcards cover every package for which `packageNeedsReboot` can be true. */
-export const rebootRequiringPackagePatterns = [...corePackagePatterns, ...driverPackagePatterns] as const;
-
-export function packageNeedsReboot(name: string, loadedDrivers: readonly string[] = []): boolean {
-  return (
-    loadedDrivers.includes(name) ||
-    corePackagePatterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern))
-  );
-}
 
 /**
  * Returns when each package was last installed or upgraded. This is the change time of the package's file list, which dpkg rewrites

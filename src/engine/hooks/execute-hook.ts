@@ -12,7 +12,6 @@ import {
 import { unitStateQuery } from '../../clients/linux/systemd/systemd.ts';
 import { hookUnitName } from '../../clients/linux/systemd/unit-names.ts';
 import {
-  buildHookEnvironment,
   countResumedPauses,
   formatHookTitle,
   getHookSubjectId,
@@ -20,6 +19,7 @@ import {
   type HookCompletion,
   type HookExecution,
 } from '../../model/hooks/hook.ts';
+import { buildHookEnvironment } from '../../model/hooks/environment-variables.ts';
 import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';

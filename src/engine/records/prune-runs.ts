@@ -1,7 +1,7 @@
 /** Applies `keep_runs` and `keep_days` without losing what the records need. */
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Ports } from '../../ports/ports.ts';
-import { deleteOldRuns, type RunRetention } from '../stored-runs/stored-runs.ts';
+import { deleteOldRuns, type RunRetention } from '../stored-runs/run-retention.ts';
 import { readMachineRecords, updateMachineRecords } from './record-store.ts';
 import { listUnpassedTurns } from '../../model/records/machine-record.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Lists, reads and prunes the runs in the state directory. Each has a `journal.jsonl`, `plan.json` and `snapshot.json` in `runs/<run>/`.
+ * Lists and reads the runs in the state directory. Each has a `journal.jsonl`, `plan.json` and `snapshot.json` in `runs/<run>/`.
  */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
@@ -13,7 +13,6 @@ import { isIdleRun } from '../outcome/outcome.ts';
 import { isSuccessOfSchedule } from '../outcome/unpatched-machines.ts';
 import { readRunHeader, type RunHeader } from './run-header.ts';
 import { isRunOver, sortByUrgency, type RunState } from '../journal/run-state.ts';
-import { deleteOrderMarkers } from './run-order.ts';
 import { maxRecentRunsToInspect, readRunIndex, writeRunIndex, type RunSummary } from './run-index.ts';
 
 /** Generates an id such as `20261122-0400-3fa9` (in UTC), which is valid in unit names and paths. */
@@ -194,39 +193,6 @@ export async function findRunOfStaleMarker(store: StateStore): Promise<RunState 
   if (run === undefined) return undefined;
   const found = await readRun(store, run);
   return found.readable && found.state.phase !== 'running' ? found.state : undefined;
-}
-
-export interface RunRetention {
-  readonly keep: number;
-  readonly beforeMs: number;
-}
-
-/**
- * Deletes ended runs that are not among the newest `keep` runs or that started before `beforeMs`. Each schedule counts separately, and so
- * do its idle runs. The newest run, each schedule's last success, and all unfinished or damaged runs are always kept.
- */
-export async function deleteOldRuns(store: StateStore, { keep, beforeMs }: RunRetention, needed: readonly string[] = []): Promise<void> {
-  const summaries = await updateRunIndex(store);
-  const headers = await listRunHeaders(store);
-  const firstRecent = headers.findIndex(({ beganAtMs = -Infinity }) => beganAtMs >= beforeMs);
-  const counts = new Map<string, number>();
-  const expired: RunHeader[] = [];
-  for (const [index, header] of [...headers.entries()].reverse()) {
-    const isIdle = summaries.get(header.run)?.isIdle === true;
-    const group = `${isIdle}/${header.schedule ?? ''}`;
-    const count = (counts.get(group) ?? 0) + 1;
-    counts.set(group, count);
-    const isTooOld = firstRecent === -1 || index < firstRecent;
-    if (index < headers.length - 1 && (isTooOld || count > keep) && !needed.includes(header.run)) expired.unshift(header);
-  }
-  for (const { run, schedule } of expired) {
-    const stored = await readRun(store, run);
-    if (!stored.readable || !isRunOver(stored.state)) continue;
-    const ofSchedule = schedule === undefined ? [] : headers.filter((header) => header.schedule === schedule);
-    if ((await findLastSuccess(store, ofSchedule))?.run === run) continue;
-    await deleteOrderMarkers(store, run);
-    await store.remove(`runs/${run}`);
-  }
 }
 
 /** Adds the runs that have ended to the index, and drops those that were deleted. */

@@ -1,7 +1,7 @@
 /**
  * The one verdict on whether a patched node is as healthy as before its update. What cannot be read is a problem too.
  *
- * The baseline is journaled when the node's turn begins, and the `*-areas.ts` files compare it with an observation. The moment of the
+ * The baseline is journaled when the node's turn begins, and one file for each area compares it with an observation. The moment of the
  * question decides which differences may be the administrator's own work, and what a problem leads to:
  * - At `rejoin` and `undrain`, the run waits for the problem to clear, and then pauses.
  * - In the `same-run`, it pauses the run, or makes the outcome unhealthy.
@@ -9,10 +9,14 @@
  */
 import type { NodeHealthVerdict, NodeProblem } from '../../model/cluster/node-health.ts';
 import { getAcceptanceId } from '../admission/acceptance.ts';
-import { compareCephDaemons, compareStorages } from './cluster-areas.ts';
-import { comparePools, compareRedundancy } from './disk-areas.ts';
+import { compareStorages } from './cluster-areas.ts';
+import { compareCephDaemons } from './ceph-daemons.ts';
+import { comparePools } from './disk-areas.ts';
+import { compareRedundancy } from './redundant-volumes.ts';
 import { compareBoots, compareKernelLog, compareRunningKernel } from './kernel-areas.ts';
-import { compareClock, compareCorosyncLinks, compareInterfaces } from './network-areas.ts';
+import { compareInterfaces } from './network-areas.ts';
+import { compareCorosyncLinks } from './corosync-links.ts';
+import { compareClock } from './clock-sync.ts';
 import { isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
 import { compareFailedUnits, compareRestarts, compareServices } from './service-areas.ts';
 

@@ -8,7 +8,8 @@ import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
-import { formatHookCommandLine, formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from '../hooks/hook.ts';
+import { formatHookTitle, getHookSubjectId, type HookCall, type HookRun } from '../hooks/hook.ts';
+import { formatHookCommandLine } from '../hooks/environment-variables.ts';
 import type { DesiredSilence } from './silence.ts';
 import { posixQuote, posixQuoteAll } from '../text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';

@@ -2,7 +2,8 @@
  * Decides which of the packages that apt calls unused may be removed. Every kernel that the machine may still boot keeps all its packages.
  */
 import type { KernelFacts } from '../../model/cluster/node.ts';
-import { stripArchitecture, findForbiddenPackageRemovals, type PackageSet } from '../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
+import { findForbiddenPackageRemovals } from '../../model/packages/allowed-removals.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 
 export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {

@@ -2,7 +2,8 @@
  * This stage installs, configures and verifies Prometheus exporters, and runs after all other stages. Installed exporters are not upgraded
  * here, because their packages are upgraded when their machines are patched.
  */
-import { applianceDetectionFilesQuery, detectVendorApplianceName, osReleaseQuery } from '../../clients/linux/os-facts.ts';
+import { osReleaseQuery } from '../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../clients/linux/appliance-detection.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';

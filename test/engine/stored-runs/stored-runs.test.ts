@@ -4,13 +4,13 @@ import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts'
 import {
   findRunOfStaleMarker,
   findUnfinishedRun,
-  deleteOldRuns,
   listRuns,
   writeResumeMarker,
   readEarlierRuns,
   readLatestAndUnfinishedRuns,
   writeFileToRunDirectory,
 } from '../../../src/engine/stored-runs/stored-runs.ts';
+import { deleteOldRuns } from '../../../src/engine/stored-runs/run-retention.ts';
 import type { StateStore } from '../../../src/ports/store.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildHookEnvironment, describePlannedHook, formatHookCommandLine, wholeRunSubject } from '../../../src/model/hooks/hook.ts';
+import { describePlannedHook, wholeRunSubject } from '../../../src/model/hooks/hook.ts';
+import { buildHookEnvironment, formatHookCommandLine } from '../../../src/model/hooks/environment-variables.ts';
 
 // The web UI shows both texts without redacting them again.
 const command = ['/usr/bin/curl', '--data=token=hunter2', 'https://hc-ping.com/5bf66975-d4c7/fail'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findForbiddenPackageRemovals, findUnexpectedPackageRemovals } from '../../../src/model/packages/package-set.ts';
+import { findForbiddenPackageRemovals, findUnexpectedPackageRemovals } from '../../../src/model/packages/allowed-removals.ts';
 import { emptyPackageSet } from '../../builders/cluster.ts';
 
 const forbidden = [

@@ -282,33 +282,6 @@ export const failedUnitsQuery: Query<readonly string[]> = textQuery(
   (text) => parseUnitRows(text).map(({ name }) => name),
 );
 
-/** The systemd services that a Proxmox VE node needs. On a standalone node, corosync is inactive. */
-const nodeServices = [
-  'pve-cluster',
-  'corosync',
-  'pvedaemon',
-  'pveproxy',
-  'pvestatd',
-  'pvescheduler',
-  'pve-ha-lrm',
-  'pve-ha-crm',
-  // This unit becomes active once all guests with "Start at boot" have been started.
-  'pve-guests',
-] as const;
-
-/**
- * Returns the state of each essential Proxmox VE service, such as `active`, `inactive` or `failed`. The exit code of `systemctl` is
- * ignored, because it is 0 only if all services are active.
- */
-export const pveServiceStatesQuery: Query<Readonly<Record<string, string>>> = rawQuery(
-  readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', ...nodeServices),
-  (result, source) => {
-    const states = nonEmptyLines(result.stdout).map((line) => line.trim());
-    if (states.length !== nodeServices.length) throw createUnparsableOutputError(source, 'the unit states', result.stdout || result.stderr);
-    return Object.fromEntries(nodeServices.map((name, index) => [name, states[index] ?? '']));
-  },
-);
-
 const rebootVerbs = { normal: 'reboot', soft: 'soft-reboot', quick: 'kexec' } as const;
 
 /** Builds the command that reboots a host. The reboot is delayed by half a second, so that the command can still return its result. */

@@ -9,12 +9,8 @@ import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '
 import { upgradeSimulationQuery } from '../../../clients/apt/simulation.ts';
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQuery, tryQuery } from '../../../clients/core/query.ts';
-import {
-  applianceDetectionFilesQuery,
-  detectVendorApplianceName,
-  osReleaseQuery,
-  packageDiskSpaceQuery,
-} from '../../../clients/linux/os-facts.ts';
+import { osReleaseQuery, packageDiskSpaceQuery } from '../../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../../clients/linux/appliance-detection.ts';
 import { osVersionQuery } from '../../../clients/linux/support-dates.ts';
 import { unitStateQuery, type SystemdUnitState } from '../../../clients/linux/systemd/systemd.ts';
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';

@@ -2,13 +2,8 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
-import {
-  applianceDetectionFilesQuery,
-  bootIdAndPid1StartTimeQuery,
-  detectVendorApplianceName,
-  globalIpAddressesQuery,
-  listeningPortsQuery,
-} from '../../../clients/linux/os-facts.ts';
+import { bootIdAndPid1StartTimeQuery, globalIpAddressesQuery, listeningPortsQuery } from '../../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../../clients/linux/appliance-detection.ts';
 import { runsSystemdQuery } from '../../../clients/linux/systemd/systemd.ts';
 import type { Config } from '../../../config/schema.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';

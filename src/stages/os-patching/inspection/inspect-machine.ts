@@ -23,8 +23,6 @@ import {
   uptimeQuery,
 } from '../../../clients/linux/host.ts';
 import {
-  applianceDetectionFilesQuery,
-  detectVendorApplianceName,
   kernelAndRebootPackageInstallTimesQuery,
   kernelPackagesQuery,
   listeningPortsQuery,
@@ -33,6 +31,7 @@ import {
   osReleaseQuery,
   type OsRelease,
 } from '../../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../../clients/linux/appliance-detection.ts';
 import { runsSystemdQuery } from '../../../clients/linux/systemd/systemd.ts';
 import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../../clients/apt/unattended-upgrades.ts';
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
@@ -41,7 +40,8 @@ import { findGuestConfigByVmid } from '../../../config/guest-patching.ts';
 import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { selectSecurityUpdates, type PackageSet, findUnexpectedPackageRemovals } from '../../../model/packages/package-set.ts';
+import { selectSecurityUpdates, type PackageSet } from '../../../model/packages/package-set.ts';
+import { findUnexpectedPackageRemovals } from '../../../model/packages/allowed-removals.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../../model/cluster/node.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { isRestartOnlyForFixes, listRestartReasons } from '../../../model/restart-need.ts';

@@ -2,7 +2,7 @@
  * Chooses migration targets, either for one guest or for all guests of a node. The load changes over time, so a drain chooses again for
  * each guest.
  */
-import { compareNamesIgnoringCase, compareNamesNaturally } from '../../../model/text/compare-names.ts';
+import { compareNamesNaturally } from '../../../model/text/compare-names.ts';
 import { formatBytes } from '../../../model/text/format.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import {
@@ -22,6 +22,7 @@ import { chooseEvacuationMethod, type GuestPolicyConfig } from '../../../model/g
 import { listNodesWithout, type NodesConfig } from '../../../config/node-settings.ts';
 import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
 import type { WithRunSpec } from '../../../model/run/run-spec.ts';
+import { compareCurrentTargets, type MigrationTarget } from './target-ranking.ts';
 
 export { hasLocalDisks } from '../../../model/guests/disks.ts';
 export { findMigrationObstacles } from '../../../model/guests/migration-obstacles.ts';
@@ -44,13 +45,6 @@ export interface MigrationTargetOptions extends MigrationCheckOptions {
   readonly planned?: string;
 }
 
-export interface MigrationTarget {
-  readonly node: string;
-  /** Why the guest cannot migrate to this node, including a lack of memory. */
-  readonly obstacles: readonly string[];
-  readonly capacityBytes: QueryResult<number>;
-}
-
 /** Derives the migration options from the guest's policy. If no guest policies are passed in, the options for an HA guest are used. */
 export function getMigrationOptions(
   guest: GuestFacts,
@@ -63,7 +57,7 @@ export function getMigrationOptions(
   return { ...configured, ...options, method: chooseEvacuationMethod(guest, cluster, config) };
 }
 
-/** Lists all other nodes with their obstacles. Nodes without obstacles come first, sorted by free capacity. */
+/** Lists all other nodes with their obstacles. The best target comes first. */
 export function listMigrationTargets(
   guest: GuestFacts,
   cluster: ClusterState,
@@ -87,12 +81,7 @@ export function listMigrationTargets(
         ],
       };
     })
-    .sort(
-      (a, b) =>
-        Math.min(1, a.obstacles.length) - Math.min(1, b.obstacles.length) ||
-        getCapacitySortKey(b) - getCapacitySortKey(a) ||
-        compareNamesIgnoringCase(a.node, b.node),
-    );
+    .sort(compareCurrentTargets);
 }
 
 export type MigrationTargetChoice = { readonly node: string } | { readonly refused: readonly string[] };
@@ -266,10 +255,6 @@ function getUnreservedCapacity(
 ): QueryResult<number> {
   const capacity = getMemoryCapacity(node, cluster, config);
   return capacity.known ? knownValue(capacity.value - (options.reservedBytes?.[node] ?? 0)) : capacity;
-}
-
-function getCapacitySortKey(target: MigrationTarget): number {
-  return target.capacityBytes.known ? target.capacityBytes.value : -Infinity;
 }
 
 function listMemoryObstacles(guest: GuestFacts, capacity: QueryResult<number>): readonly string[] {

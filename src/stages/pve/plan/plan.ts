@@ -62,6 +62,7 @@ import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.
 import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 import { joinText, type RichText } from '../../../model/text/rich-text.ts';
+import { sortNodePlans } from './node-order.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -257,24 +258,6 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: R
     ...(evacuationNeedsTargetNode(method) && evacuationRestartsGuest(method, kind) ? { restarts: true } : {}),
     ...(memoryBytes.known ? { memoryBytes: memoryBytes.value } : {}),
   };
-}
-
-/**
- * Nodes with the least guest memory to migrate come first. The node that runs proxroll comes last, so that the other nodes have proved to
- * work before it goes down. A node that got worse precedes the others, because it shows best whether the update repairs that.
- */
-function sortNodePlans(nodePlans: readonly NodePlan[], ownNode: string, worsened: readonly string[]): readonly NodePlan[] {
-  const sumMigratedBytes = (nodePlan: NodePlan) =>
-    nodePlan.guests.reduce((sum, guest) => sum + (evacuationNeedsTargetNode(guest.method) ? (guest.memoryBytes ?? 0) : 0), 0);
-  const localNodeLast = (nodePlan: NodePlan) => (nodePlan.node === ownNode ? 1 : 0);
-  const worsenedFirst = (nodePlan: NodePlan) => (worsened.includes(nodePlan.node) ? 0 : 1);
-  return [...nodePlans].sort(
-    (a, b) =>
-      localNodeLast(a) - localNodeLast(b) ||
-      worsenedFirst(a) - worsenedFirst(b) ||
-      sumMigratedBytes(a) - sumMigratedBytes(b) ||
-      compareNamesIgnoringCase(a.node, b.node),
-  );
 }
 
 function buildNote(...candidates: readonly (RichText | undefined)[]): { readonly note?: RichText } {

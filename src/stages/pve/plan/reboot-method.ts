@@ -1,6 +1,6 @@
 /** Chooses the fastest reboot method that the configuration allows and that is safe for the node. */
 import type { Config } from '../../../config/schema.ts';
-import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
+import { packageNeedsReboot } from '../../../model/reboot-required/reboot-packages.ts';
 import { findSoftRebootObstacle } from '../../../gates/reboot/soft-reboot.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';

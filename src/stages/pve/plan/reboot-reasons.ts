@@ -1,7 +1,7 @@
 /** Lists the reasons why a node must reboot, either predicted from its pending packages or derived from its current state. */
 import { describeRebootFlag } from '../../../model/kernels/boot.ts';
 import { isUpdateActiveWithoutReboot, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
-import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
+import { packageNeedsReboot } from '../../../model/reboot-required/reboot-packages.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { compareVersions } from '../../../model/packages/version.ts';

@@ -1,6 +1,7 @@
 /** Judges a node's translated apt sources, and the upgrade that apt simulated with them. */
 import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
-import { findForbiddenPackageRemovals, stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
+import { findForbiddenPackageRemovals } from '../../../model/packages/allowed-removals.ts';
 import { getMajorVersion } from '../../../model/packages/version.ts';
 import { formatList, formatShortList, pluralize } from '../../../model/text/format.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';

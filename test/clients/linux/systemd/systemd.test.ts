@@ -10,7 +10,6 @@ import { CommandFailedError } from '../../../../src/clients/core/command.ts';
 import {
   failedUnitsQuery,
   resetFailedUnit,
-  pveServiceStatesQuery,
   proxrollUnitsQuery,
   rebootCommand,
   startTransientUnit,
@@ -20,6 +19,7 @@ import {
   unitLogQuery,
   unitStateQuery,
 } from '../../../../src/clients/linux/systemd/systemd.ts';
+import { pveServiceStatesQuery } from '../../../../src/stages/pve/clients/essential-services.ts';
 import {
   downloadUnitName,
   guestOperationUnitName,

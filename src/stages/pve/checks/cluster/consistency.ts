@@ -1,4 +1,4 @@
-/** Checks that all nodes agree on the Proxmox VE release, the time and the corosync configuration. */
+/** Checks that the nodes run the same, supported release of Proxmox VE. */
 import { extractPveVersion } from '../../../../model/guests/migration-obstacles.ts';
 import { findUnknownPointRelease, hasMixedPveReleases, newestKnownPointRelease } from '../../../../model/cluster/pve-release.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
@@ -9,8 +9,7 @@ import {
   type PreflightContext,
   type PreflightCheckFindings,
 } from '../check-context.ts';
-import { formatList, formatDuration } from '../../../../model/text/format.ts';
-import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
+import { formatList } from '../../../../model/text/format.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
 const minSupportedMajor = 8;
@@ -95,96 +94,5 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
     headline: `${node} runs Proxmox VE ${version}, which is too old`,
     evidence: `${minSupportedMajor} is the oldest supported major release`,
     advice: `upgrade ${node} to Proxmox VE ${minSupportedMajor} or newer`,
-  };
-}
-
-/** Checks that the nodes' clocks agree, because the HA manager and Ceph depend on them. */
-export const checkNodeClocksInSync: PreflightCheck = (context) => {
-  const { hosts, allHosts } = context;
-  const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.clockOffsetMs.known ? [] : [buildReadFailureFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
-  );
-  const unsynchronised = allHosts.filter(({ facts }) => !facts.clockSynchronised.known || !facts.clockSynchronised.value);
-  return [
-    unreadable,
-    checkClockOffset(context),
-    unsynchronised.length === 0
-      ? []
-      : {
-          severity: 'warning' as const,
-          subject: 'cluster',
-          headline: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
-          evidence: 'timedatectl does not report NTPSynchronized=yes',
-          advice: rich`on each of these nodes: ${cmd`systemctl status chrony`}; ${cmd`chronyc tracking`}`,
-        },
-  ].flat();
-};
-
-function checkClockOffset({ allHosts, config, cluster }: PreflightContext): PreflightCheckFindings {
-  if (cluster.membership.kind === 'lone') return [];
-  const offsets = allHosts
-    .flatMap(({ node, facts }) => (facts.clockOffsetMs.known ? [{ node, ms: facts.clockOffsetMs.value }] : []))
-    .sort((a, b) => a.ms - b.ms);
-  const [slowest, fastest] = [offsets[0], offsets.at(-1)];
-  if (slowest === undefined || fastest === undefined || fastest.ms - slowest.ms <= config.limits.clock_offset_ms) return [];
-  return {
-    severity: 'blocker',
-    subject: 'cluster',
-    headline: `the clocks of ${slowest.node} and ${fastest.node} are about ${formatDuration(roundToSeconds(fastest.ms - slowest.ms))} apart`,
-    evidence: `${offsets.map(({ node, ms }) => `${node} ${ms >= 0 ? '+' : ''}${ms} ms`).join(', ')}; the limit is ${config.limits.clock_offset_ms} ms`,
-    advice: rich`on ${slowest.node} and ${fastest.node}: check the time with ${cmd`chronyc tracking`}, and correct it with ${cmd`chronyc makestep`}`,
-  };
-}
-
-/**
- * Rounds offsets of a second or more to whole seconds, because a remote clock cannot be read more precisely. The details of the finding
- * still show the measured values.
- */
-function roundToSeconds(ms: number): number {
-  return ms < 1000 ? ms : Math.round(ms / 1000) * 1000;
-}
-
-const clusterConfigPath = '/etc/pve/corosync.conf';
-const localConfigPath = '/etc/corosync/corosync.conf';
-
-/**
- * Checks that each node's local corosync.conf matches the cluster's. A node with a stale copy can keep running for months, but the other
- * nodes reject it after its next boot.
- */
-export const checkCorosyncConfig: PreflightCheck = ({ cluster, allHosts }) => {
-  if (cluster.membership.kind === 'lone') return [];
-  const localNodeConfig = allHosts.find(({ node }) => node === cluster.ownNode)?.facts.corosyncConfig;
-  const version = localNodeConfig?.known === true ? localNodeConfig.value.cluster?.version : undefined;
-  return allHosts.flatMap(({ node, facts: { corosyncConfig: config } }) => {
-    if (config === undefined) return [];
-    if (!config.known) return buildReadFailureFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
-    return compareCorosyncConfigs(node, config.value, cluster.ownNode, version);
-  });
-};
-
-function compareCorosyncConfigs(
-  node: string,
-  config: CorosyncConfigFacts,
-  ownNode: string,
-  version: number | undefined,
-): PreflightCheckFindings {
-  const { cluster: clusterFile, local: localFile } = config;
-  const diffCommand = rich`on ${node}: ${cmd`diff ${clusterConfigPath} ${localConfigPath}`}`;
-  if (clusterFile !== undefined && version !== undefined && clusterFile.version !== version)
-    return {
-      severity: 'blocker',
-      subject: node,
-      headline: `/etc/pve on ${node} differs from the copy on ${ownNode}`,
-      evidence: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
-      advice: rich`on ${node}: ${cmd`systemctl status pve-cluster corosync`}; ${cmd`journalctl -u pve-cluster`}`,
-    };
-  const expectedVersion = clusterFile?.version ?? version;
-  if (expectedVersion === undefined || localFile?.version === expectedVersion) return [];
-  return {
-    severity: 'blocker',
-    subject: node,
-    headline: `${node} would not rejoin the cluster after its next boot`,
-    evidence: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
-    advice: rich`${diffCommand}; if ${clusterConfigPath} is correct: ${cmd`cp ${clusterConfigPath} ${localConfigPath}`}, then ${cmd`corosync-cfgtool -R`}`,
   };
 }

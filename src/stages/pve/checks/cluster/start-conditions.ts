@@ -1,17 +1,9 @@
-/** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
+/** Checks that no other run holds the cluster lock or has left a job running. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
-import { listClosedWindowFindings } from '../../../../engine/maintenance-windows/time-left.ts';
 import { buildReadFailureFinding, type PreflightCheck } from '../check-context.ts';
-import type { Finding } from '../../../../model/run/finding.ts';
-import { formatHoldSummary, formatReleaseHoldHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
-import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 import { findForeignDrainLock, formatOrphanedDrainAdvice } from '../../../../model/run/orphaned-drain.ts';
-import { isNodeExcluded, isRebootHeldBack, locateNodeSetting } from '../../../../config/node-settings.ts';
 import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
-
-/** Blocks a run outside the maintenance windows. */
-export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
 
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, config, scope, ownedByRun }) => {
@@ -79,50 +71,4 @@ export const checkLeftoverSystemdUnits: PreflightCheck = ({ allHosts, ownedByRun
 /** Unit names look like `proxroll-upgrade-RUN` or `proxroll-guest-101-RUN-2`, with or without a `.service` or `.timer` suffix. */
 function belongsToRun(unit: string, run: string): boolean {
   return `${unit.replace(/\.(service|timer)$/, '')}-`.includes(`-${run}-`);
-}
-
-export const checkNodeHolds: PreflightCheck = (context) => [checkNodeHoldFiles(context), checkRebootHeldBackLate(context)].flat();
-
-/** The steps of a reboot are in the journal already, so a setting that was added during a pause can no longer remove them. */
-const checkRebootHeldBackLate: PreflightCheck = ({ config, scope }) => {
-  if (scope.when !== 'before-node' || scope.reboots !== true || !isRebootHeldBack(config, scope.node)) return [];
-  return {
-    severity: 'blocker',
-    subject: scope.node,
-    headline: `this run has prepared the reboot of ${scope.node}, which the configuration now forbids`,
-    evidence: `${locateNodeSetting(config, scope.node, 'reboot')} is never`,
-    advice: rich`to end this run without the reboot, run: ${cmd`proxroll cancel`}; otherwise remove that setting`,
-  };
-};
-
-/** Reports nodes that a hold file excludes from the run. */
-const checkNodeHoldFiles: PreflightCheck = ({ allHosts, config, scope }) =>
-  allHosts.flatMap(({ node, facts: { hold } }) => {
-    if (isNodeExcluded(config, node) || (scope.when === 'before-node' && scope.node !== node)) return [];
-    if (!hold.known) return buildReadFailureFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
-    if (hold.value === 'none') return [];
-    return {
-      severity: 'warning',
-      subject: node,
-      headline: `${node} is on hold: it will not be patched or receive guests`,
-      evidence: describeHoldFile(hold.value),
-      advice: formatReleaseHoldHint(node, hold.value.path),
-    };
-  });
-
-/** A cluster-wide hold is only a warning, because an administrator may still start a run manually. */
-export function buildClusterHoldFinding(hold: ClusterHold): Finding {
-  return {
-    check: 'hold',
-    severity: 'warning',
-    subject: 'cluster',
-    headline: 'the cluster is on hold: scheduled runs will not start',
-    evidence: describeHoldFile(hold),
-    advice: formatReleaseHoldHint(undefined, hold.path),
-  };
-}
-
-function describeHoldFile({ path, text }: HoldFileContents): string {
-  const summary = formatHoldSummary(text);
-  return `${path}${summary === '' ? ' exists' : ` says: ${summary}`}`;
 }

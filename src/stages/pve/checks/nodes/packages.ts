@@ -3,13 +3,8 @@ import { cephReleaseUpgradeSteps } from '../../../../gates/ceph/ceph-health.ts';
 import { findReleaseUpgrades } from '../../../../gates/admission/release-upgrade.ts';
 import { oldRelease, releaseCheckCommand } from '../../../../model/cluster/supported-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
-import {
-  findPackageDowngrades,
-  findForbiddenPackageRemovals,
-  findUnexpectedPackageRemovals,
-  type PackageChange,
-  type PackageSet,
-} from '../../../../model/packages/package-set.ts';
+import { findPackageDowngrades, type PackageChange, type PackageSet } from '../../../../model/packages/package-set.ts';
+import { findForbiddenPackageRemovals, findUnexpectedPackageRemovals } from '../../../../model/packages/allowed-removals.ts';
 import {
   type PreflightCheck,
   type ReachableNode,

@@ -6,7 +6,7 @@ import { runningContainersQuery, type GuestStatusOnNode } from '../../../../clie
 import { nodeUptimeQuery } from '../../../../clients/linux/host.ts';
 import { guestLocationsQuery } from '../../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery, runQueries, tryQuery } from '../../../../clients/core/query.ts';
-import { pveServiceStatesQuery } from '../../../../clients/linux/systemd/systemd.ts';
+import { pveServiceStatesQuery } from '../../clients/essential-services.ts';
 import {
   formatGuestTitle,
   mayGuestBeRunning,

@@ -51,12 +51,8 @@ import {
 import { unattendedUpgradesPackage, isUnattendedUpgradesActive } from '../../../../clients/apt/unattended-upgrades.ts';
 import { optionalQuery, runQueryList, runQueries, type Query, type QueryResults } from '../../../../clients/core/query.ts';
 import { isShutdownScheduledQuery } from '../../clients/scheduled-shutdown.ts';
-import {
-  isShuttingDownQuery,
-  failedUnitsQuery,
-  pveServiceStatesQuery,
-  proxrollUnitsQuery,
-} from '../../../../clients/linux/systemd/systemd.ts';
+import { isShuttingDownQuery, failedUnitsQuery, proxrollUnitsQuery } from '../../../../clients/linux/systemd/systemd.ts';
+import { pveServiceStatesQuery } from '../../clients/essential-services.ts';
 import { isKexecDisabledQuery, isKernelLockedDownQuery, kexecUnsafeDriversQuery } from '../../clients/boot/kexec.ts';
 import {
   blockDevicesQuery,

@@ -10,14 +10,7 @@ import {
   type PlacementProblem,
   type PlacementSolverState,
 } from './problem.ts';
-
-/** Ranks a node as a migration target. A lower rank is better, and ties are broken by free memory. */
-export type TargetNodeRanking = (node: number) => number;
-/**
- * `even` prefers the node with the most free memory, which spreads the load. `full` prefers the one with the least, which preserves space
- * for large guests.
- */
-export type PackingStrategy = 'even' | 'full';
+import { comparePlannedTargets, type PackingStrategy, type TargetNodeRanking } from '../target-ranking.ts';
 
 /** The maximum number of times that other guests are moved or swapped to make room for one guest that does not fit. */
 const maxShiftAttempts = 40;
@@ -105,8 +98,7 @@ export class TentativeGuestPlacement {
   }
 
   #compareTargets(a: number, b: number, fit: PackingStrategy): number {
-    const spareBytes = (this.#freeBytes[a] ?? 0) - (this.#freeBytes[b] ?? 0);
-    return this.#rank(a) - this.#rank(b) || (fit === 'even' ? -spareBytes : spareBytes) || a - b;
+    return comparePlannedTargets(a, b, this.#freeBytes, this.#rank, fit);
   }
 
   #release(guest: number): void {
@@ -263,18 +255,11 @@ export class TentativeGuestPlacement {
 
   #findBestTarget(guest: number, fit: PackingStrategy): number | undefined {
     let best: number | undefined;
-    let bestRank = 0;
-    let bestSpareBytes = 0;
     const bytes = this.#getBytes(guest);
     for (let node = 0; node < this.#freeBytes.length; node++) {
       const spareBytes = (this.#freeBytes[node] ?? 0) - bytes;
       if (spareBytes < 0 || node === this.#node || !canGuestMoveToNode(guest, node, this.#problem, this.#state)) continue;
-      const rank = this.#rank(node);
-      const better =
-        best === undefined ||
-        rank < bestRank ||
-        (rank === bestRank && (fit === 'even' ? spareBytes > bestSpareBytes : spareBytes < bestSpareBytes));
-      if (better) [best, bestRank, bestSpareBytes] = [node, rank, spareBytes];
+      if (best === undefined || this.#compareTargets(node, best, fit) < 0) best = node;
     }
     return best;
   }

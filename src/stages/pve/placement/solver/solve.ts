@@ -5,7 +5,7 @@
  * CPU load is not considered. The HA manager's choices are predicted from its own rules, and the other guests are placed around them.
  */
 import { findMemoryShortage, computeMinMigratedMemoryBytes, type MemoryShortage } from './bounds.ts';
-import type { PackingStrategy, TargetNodeRanking } from './draft.ts';
+import type { PackingStrategy, TargetNodeRanking } from '../target-ranking.ts';
 import { createPlacementSearchBudget, solveNodeEvacuation, type PlacementSearchBudget, type UnplacedGuests } from './evacuation.ts';
 import { searchAllPlacements } from './exhaustive-search.ts';
 import { listCandidateNodeOrders } from './node-order.ts';

@@ -1,0 +1,6 @@
+/** Checks whether the maintenance windows let a run start now. */
+import { listClosedWindowFindings } from '../../../../engine/maintenance-windows/time-left.ts';
+import type { PreflightCheck } from '../check-context.ts';
+
+/** Blocks a run outside the maintenance windows. */
+export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => listClosedWindowFindings(config, cluster.takenAtMs);
