@@ -1,5 +1,5 @@
 /** Checks and plans a large cluster once, in a separate process so that its memory can be measured. The arguments are NODES and GUESTS. */
-import { runPreflightChecks } from '../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../src/stages/pve/preflight-checks/preflight.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders/cluster.ts';
 import { buildLargeClusterState } from './large-cluster.ts';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { inlineShippedRecipes } from '../src/model/recipes/shipped-recipes.mjs';
-import { runPreflightChecks } from '../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../src/stages/pve/preflight-checks/preflight.ts';
 import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders/cluster.ts';
 import { measureNodeProcess } from './measure-process.ts';

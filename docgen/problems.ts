@@ -7,9 +7,9 @@ import type { PauseCode } from '../src/model/run/pause.ts';
 import { toTextParts, type RichText } from '../src/model/text/rich-text.ts';
 import { markup, type SafeHtml } from '../src/report/html/markup.ts';
 import { reportStylesheet } from '../src/report/html/stylesheet.ts';
-import { pveCheckExplanations } from '../src/stages/pve/checks/explained.ts';
+import { pveCheckExplanations } from '../src/stages/pve/preflight-checks/explanations.ts';
 import { releaseCheckExplanations } from '../src/stages/pve/release-upgrade/explanations.ts';
-import type { CheckName } from '../src/stages/pve/checks/preflight.ts';
+import type { CheckName } from '../src/stages/pve/preflight-checks/preflight.ts';
 
 /** Most clusters run into these problems first, so they are listed first. */
 const commonCodes: readonly (CheckName | PauseCode)[] = [

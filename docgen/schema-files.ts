@@ -1,6 +1,6 @@
 /** Renders the JSON Schemas that the packages ship. The build writes them to `dist/schemas/`. */
 import { z } from 'zod';
-import { dashboardStatusSchema } from '../src/web/dashboard/status-schema.ts';
+import { dashboardStatusSchema } from '../src/web/status-api/status-schema.ts';
 import { buildConfigSchema, configSchemaFile } from './config-schema.ts';
 import { buildOutputSchema, jsonCommands, type JsonSchema } from './output-schemas.ts';
 

@@ -20,7 +20,7 @@ import { configSchema, type Config } from './config/schema.ts';
 import { readSecrets, findInlineSecrets } from './config/secrets.ts';
 import { requesterPath } from './engine/requests/requester.ts';
 import { omitUndefined } from './model/omit-undefined.ts';
-import { GrowingRedactor } from './model/text/redact.ts';
+import { GrowingRedactor } from './model/secrets/redact.ts';
 import { encodeTextInFileEncoding, decodeTextFile } from './model/text/encoding.ts';
 import type { ServiceInstaller } from './ports/service-installer.ts';
 import type { RunTimer } from './ports/timer.ts';

@@ -5,7 +5,7 @@ export const disruptionGroup: AreaGroup = {
   name: 'disruption',
   requiredPercent: 90,
   sources: [
-    'src/model/guests/evacuation-method.ts',
+    'src/model/migration/evacuation-method.ts',
     'src/model/plan/drain-scope.ts',
     'src/stages/pve/plan/drain-reasons.ts',
     'src/stages/pve/steps/drain/drain.ts',
@@ -14,8 +14,8 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/ha/ha-maintenance.ts',
     'src/stages/pve/migration/ha-servers.ts',
     'src/stages/pve/migration/ha-replicas.ts',
-    'src/model/guests/version-obstacles.ts',
-    'src/model/guests/ha-version-targets.ts',
+    'src/model/migration/version-obstacles.ts',
+    'src/model/migration/ha-version-targets.ts',
     'src/stages/pve/steps/return/return-permission.ts',
     'src/stages/pve/rollout/failures/revert-steps.ts',
     'src/stages/os-patching/machine/command-only.ts',
@@ -54,7 +54,7 @@ export const disruptionGroup: AreaGroup = {
   extraTests: {
     'stages/pve/rollout/failures/limit-turn': ['test/stages/pve/rollout/failures/stop-node-work.test.ts'],
     'stages/os-patching/retention/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],
-    'model/guests/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
+    'model/migration/evacuation-method': ['test/model/guests/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
     'stages/pve/migration/ha-servers': ['test/cli/worsened-ha-target.test.ts'],
     'stages/pve/steps/ha/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],

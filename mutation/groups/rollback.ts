@@ -8,7 +8,7 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/pve/rollback/',
     'src/stages/pve/steps/rollback.ts',
     'src/stages/pve/plan/rollback-steps.ts',
-    'src/stages/pve/rollout/repair-turn.ts',
+    'src/stages/pve/rollout/rollback-turn.ts',
     'src/stages/pve/clients/boot/rollback-pin.ts',
     'src/engine/cancel-and-postpone/rollback-handover.ts',
     'src/engine/start-and-resume/take-over.ts',

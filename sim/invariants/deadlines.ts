@@ -4,7 +4,7 @@
  */
 import { formatDuration } from '../../src/model/text/format.ts';
 import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step.ts';
-import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/waiting/step-limits.ts';
+import { getStepTimeoutAndRetryLimits, getStepHandler } from '../../src/engine/waiting/step-timeouts-and-attempts.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
 import { getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';

@@ -1,5 +1,5 @@
 /** Checks that no disruption begins outside the maintenance windows. */
-import { isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
+import { isWindowOpenAt, parseMaintenanceWindow } from '../../src/model/maintenance-windows/maintenance-window.ts';
 import { getFaultEffect } from '../world/events.ts';
 import { describeCommand, findDisruptionWhile, listDisruptions, type Disruption } from './disruptions.ts';
 import { getConfigAt, type RunHistory } from './history.ts';

@@ -15,7 +15,7 @@ import { startOrResumeRun } from '../../src/engine/start-and-resume/start-or-res
 import type { RunExecutionResult } from '../../src/engine/run-execution/execute-run.ts';
 import type { RunEventListener } from '../../src/engine/context/run-context.ts';
 import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
-import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../src/stages/pve/preflight-checks/preflight.ts';
 import type { Runtime } from '../../src/engine/context/runtime.ts';
 import type { RunState } from '../../src/engine/journal/run-state.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';

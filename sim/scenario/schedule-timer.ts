@@ -1,6 +1,6 @@
 /** Simulates `proxroll.timer`, `proxroll-queue.timer` and `proxroll-wake.timer` for a scenario with `days`. */
 import { configSchema } from '../../src/config/schema.ts';
-import { listWallClockStarts, parseSchedule } from '../../src/model/time/schedule.ts';
+import { listWallClockStarts, parseSchedule } from '../../src/model/schedules/schedule-syntax.ts';
 import type { SimAgent } from '../runtime/agent.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
 import type { World } from '../world/world.ts';

@@ -1,6 +1,6 @@
 /** Decides whether a run only has to wait for its next maintenance window, and when the timer fires for that window. */
 import { configSchema } from '../../src/config/schema.ts';
-import { getMaintenanceWindowStatus, parseMaintenanceWindow } from '../../src/model/time/maintenance-window.ts';
+import { getMaintenanceWindowStatus, parseMaintenanceWindow } from '../../src/model/maintenance-windows/maintenance-window.ts';
 import type { ResumePolicy, ScenarioEnding } from './runner-types.ts';
 
 const minuteMs = 60_000;

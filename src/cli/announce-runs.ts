@@ -1,7 +1,7 @@
 /** Implements `proxroll notify plan`, which sends the advance notice of each schedule. */
 import { pausedRunNeedsOperator, triggerRequiresPlanApproval } from '../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
-import { formatHoldStatus } from '../model/cluster/hold.ts';
+import { formatHoldStatus } from '../model/holds/holds-and-freezes.ts';
 import { isEmptyPlan } from '../model/plan/plan.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';

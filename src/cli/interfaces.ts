@@ -11,7 +11,7 @@ import type { GuestReleaseAssessment } from '../stages/guests/release-upgrade/as
 import type { ReleaseAssessment } from '../stages/pve/release-upgrade/assess.ts';
 import type { MissedStart, ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import type { Finding } from '../model/run/finding.ts';
-import type { ClusterHold, HoldStatus, HoldRequest } from '../model/cluster/hold.ts';
+import type { ClusterHold, HoldStatus, HoldRequest } from '../model/holds/holds-and-freezes.ts';
 import type { GuestListRow } from '../model/guests/guest.ts';
 import type { HoldFileContents } from '../model/cluster/node.ts';
 import type { PackageChangeWithChangelog } from '../model/plan/package-changes.ts';
@@ -19,7 +19,7 @@ import type { PlanningRecord } from '../model/plan/planning-record.ts';
 import type { Plan } from '../model/plan/plan.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { LoginResult, ClusterResourceLoader } from '../web/auth/login.ts';
-import type { ScheduleSummary } from '../web/dashboard/schedule-summary.ts';
+import type { ScheduleSummary } from '../web/status-api/schedule-summary.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineTrustStore } from '../ports/machine-keys.ts';
 import type { ServiceInstaller } from '../ports/service-installer.ts';
@@ -45,8 +45,8 @@ import type { RollbackRequest } from '../model/run/rollback.ts';
 import type { CompletedListRefresh } from '../model/run/list-refresh.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
-import type { ConfigFileText, ConfigSuggestion } from './suggestion/suggest-config.ts';
-import type { RebootReadiness } from '../stages/pve/checks/reboot-readiness.ts';
+import type { ConfigFileText, ConfigSuggestion } from './config-suggest/suggest-config.ts';
+import type { RebootReadiness } from '../stages/pve/preflight-checks/reboot-readiness.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
 import type { NextAttempt } from '../engine/schedules/next-attempt.ts';
 

@@ -7,7 +7,7 @@ import { addApproveCommand } from './commands/approve.ts';
 import { addSupportBundleCliCommand } from './commands/bundle.ts';
 import { addCheckCommand } from './commands/check.ts';
 import { addConfigCommand } from './commands/config.ts';
-import { addCancelCommands, addPauseAndStopCommands } from './commands/run-control.ts';
+import { addCancelCommands, addPauseAndStopCommands } from './commands/pause-and-cancel.ts';
 import { addDemoCommand } from './commands/demo.ts';
 import { addUnifiDevicesCliCommand } from './commands/devices.ts';
 import { explainError, formatCliError } from './errors/error-messages.ts';

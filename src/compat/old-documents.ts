@@ -7,7 +7,7 @@ import { maskPlannedHook } from '../model/hooks/hook-secrets.ts';
 import type { PlannedHook } from '../model/hooks/hook.ts';
 import { proseFields } from '../model/run/redact-event.ts';
 import { posixQuoteAll } from '../model/text/posix-quote.ts';
-import { escapeLikeHtml, redactArguments, type Redact } from '../model/text/redact.ts';
+import { escapeLikeHtml, redactArguments, type Redact } from '../model/secrets/redact.ts';
 import { createArgvMask, createShellCodeMask } from '../model/secrets/echoed-arguments.ts';
 import { describeArgv, describeShellCode, describeUrl, hashText, toPublicArgv } from '../model/secrets/public-form.ts';
 import { isRichText, replaceInText } from '../model/text/rich-text.ts';

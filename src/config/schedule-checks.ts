@@ -1,15 +1,15 @@
 /** Compares the `schedule` setting with what the systemd timer really does, and both of them with the maintenance windows. */
-import { isWindowOpenAt, parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
+import { isWindowOpenAt, parseMaintenanceWindow } from '../model/maintenance-windows/maintenance-window.ts';
 import {
   formatScheduledStart,
   listWallClockStarts,
   parseSchedule,
   toCalendarExpressions,
   type TimerState,
-} from '../model/time/schedule.ts';
+} from '../model/schedules/schedule-syntax.ts';
 import type { Config } from './schema.ts';
 import { createWallClock } from '../model/time/time-zone.ts';
-import { listStartsMs } from '../model/time/schedule-times.ts';
+import { listStartsMs } from '../model/schedules/schedule-times.ts';
 import { packagedTime } from './schedules.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 

@@ -1,8 +1,8 @@
 /** Compares the starts that the `schedule` setting asks for with those that systemd will make. Times are wall-clock minutes since 1970. */
 import { formatShortList } from '../model/text/format.ts';
-import { minutesPerDay } from '../model/time/maintenance-window.ts';
-import { formatScheduledStart, listWallClockStarts, type ScheduledStart } from '../model/time/schedule.ts';
-import { findInstantMs } from '../model/time/schedule-times.ts';
+import { minutesPerDay } from '../model/maintenance-windows/maintenance-window.ts';
+import { formatScheduledStart, listWallClockStarts, type ScheduledStart } from '../model/schedules/schedule-syntax.ts';
+import { findInstantMs } from '../model/schedules/schedule-times.ts';
 import type { ScheduleIssue } from './schedule-checks.ts';
 import { createWallClock } from '../model/time/time-zone.ts';
 

@@ -12,7 +12,7 @@ import type {
 import type { NotificationReceiver } from '../model/notifications/receiver.ts';
 import { createArgvMask, listPrivateWords } from '../model/secrets/echoed-arguments.ts';
 import { toPublicArgv } from '../model/secrets/public-form.ts';
-import { secretPatterns } from '../model/text/redact.ts';
+import { secretPatterns } from '../model/secrets/redact.ts';
 import { findTextEncodingProblem } from '../model/text/encoding.ts';
 import type { NginxProxyManagerConfig } from './sections/certificates.ts';
 import { getAlertmanagerConfig } from './sections/alertmanager.ts';

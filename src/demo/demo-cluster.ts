@@ -2,7 +2,7 @@
 import { GiB, type GuestSpec, type NodeSpec, type OsSpec, type PackageSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import { packageSets } from '../../sim/world/presets.ts';
 import type { DailySecurityCount, Inventory } from '../model/inventory/inventory.ts';
-import { findNextStartMs } from '../model/time/schedule-times.ts';
+import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 
 const dayMs = 24 * 3_600_000;
 

@@ -17,7 +17,7 @@ import { findOsSupportEnd, findProxmoxSupportEnd, type SupportEndDates } from '.
 import type { InventoryRow, PackageListRefreshAttempt, PendingUpdate, Release, UpdateReading } from '../model/inventory/inventory.ts';
 import { classifyUpdate, resolvePackageListTime } from '../model/inventory/merge.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
-import { wasLeftInstalled } from '../model/packages/failed-sets.ts';
+import { wasLeftInstalled } from '../model/packages/rejection-expiry.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet, selectSecurityUpdates, type PackageSet } from '../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
@@ -28,7 +28,7 @@ import type { SkipReason } from '../model/plan/plan.ts';
 import { inspectMachineOrSkip } from '../stages/os-patching/create-stage.ts';
 import { findDependencyObstacle } from '../stages/os-patching/dependencies/dependency-obstacles.ts';
 import { findFullPool } from '../stages/os-patching/storage/host-fault.ts';
-import { chooseProtection } from '../stages/os-patching/plan/protection.ts';
+import { chooseProtection } from '../stages/os-patching/plan/snapshot-or-backup.ts';
 import {
   summarizePendingUpdates,
   type MachineInspection,
@@ -46,8 +46,8 @@ import { isProxmoxVeRepository } from '../model/packages/repository-origin.ts';
 import { findPresentCeph } from '../stages/pve/discovery/nodes/node-selectors.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../engine/cves/unused-fixes.ts';
-import { formatManualRestartAdvice, formatNodeRebootCommand, listRestartReasons } from '../model/restart-need.ts';
-import { listCurrentRebootReasons } from '../stages/pve/plan/reboot-reasons.ts';
+import { formatManualRestartAdvice, formatNodeRebootCommand, listRestartReasons } from '../model/reboot-required/restart-need.ts';
+import { listCurrentRebootReasons } from '../stages/pve/plan/reboot/reboot-reasons.ts';
 import { addSkipReason, type InventoryTarget } from './targets.ts';
 import { markChangesNamingCves } from '../model/cves/security-selection.ts';
 import { getPackageChangeKey, indexByPackageChange } from '../model/cves/source-updates.ts';
@@ -56,7 +56,7 @@ import { findOutdatedKernelPin } from '../model/kernels/kernel-pin.ts';
 import { getRejectionScope, listRejectedVersionsInUse, listRejectionsFor } from '../model/packages/rejection.ts';
 import { updateWithheldVersions } from '../model/packages/withheld.ts';
 import { getNodeSettings } from '../config/node-settings.ts';
-import { findRebootRemedy } from '../stages/pve/plan/reboot-decision.ts';
+import { findRebootRemedy } from '../stages/pve/plan/reboot/reboot-decision.ts';
 import type { PatchHistory } from '../stages/os-patching/inspection/withhold-updates.ts';
 import { packageManagerDrivers, findDriverForSystem } from '../stages/os-patching/package-managers/index.ts';
 import type { RichText } from '../model/text/rich-text.ts';

@@ -1,7 +1,7 @@
 /** Turns a log record into the line that people read in the journal. */
 import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
 import { posixQuoteAll } from '../model/text/posix-quote.ts';
-import { redactArguments } from '../model/text/redact.ts';
+import { redactArguments } from '../model/secrets/redact.ts';
 
 /** Formats a record as a single line, such as `command (host=pve2 tookMs=12)`. */
 export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, unknown>>): string {

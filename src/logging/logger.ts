@@ -1,6 +1,6 @@
 /** Creates the service log. pino builds the records, and each one is written as a single line of text with its secrets removed. */
 import { pino, type Level, type Logger } from 'pino';
-import { redactDeep } from '../model/text/redact.ts';
+import { redactDeep } from '../model/secrets/redact.ts';
 import type { Clock } from '../ports/clock.ts';
 import { formatJournaldPriorityPrefix } from './journald.ts';
 import { formatLogLine } from './log-line.ts';

@@ -4,7 +4,7 @@ import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { ClusterMetrics, WorkDeadline } from '../model/metrics.ts';
 import { unknownValue } from '../model/query-result.ts';
-import { findNextStartMs } from '../model/time/schedule-times.ts';
+import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import type { RunConfig } from '../config/run-config.ts';
 
 /** A run has this long after its start, as it has before its schedule becomes stale. */

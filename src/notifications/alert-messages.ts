@@ -4,7 +4,7 @@ import { formatAdviceLine } from '../model/text/advice-steps.ts';
 import { formatShortList, pluralize } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatProblemAge } from '../report/status/open-problems.ts';
-import type { Alert, AlertChanges } from './alerts.ts';
+import type { Alert, AlertChanges } from './news-and-reminders.ts';
 import { addNotificationFact } from './message-facts.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
 

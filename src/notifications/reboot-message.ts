@@ -3,7 +3,7 @@ import { pluralize } from '../model/text/format.ts';
 import { compareNamesNaturally } from '../model/text/compare-names.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import type { PreRebootSummary } from '../model/cluster/node-summary.ts';
-import { extractPveVersion } from '../model/guests/migration-obstacles.ts';
+import { extractPveVersion } from '../model/migration/migration-obstacles.ts';
 import { countSecurityUpdates, emptyPackageSet, type PackageSet } from '../model/packages/package-set.ts';
 import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/plan/step.ts';
 import type { RunEventPayload } from '../model/run/event.ts';

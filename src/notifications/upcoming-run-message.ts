@@ -2,7 +2,7 @@
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { computePlanDigest } from '../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type MachinePlan, type Plan } from '../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
 import type { RunState } from '../engine/journal/run-state.ts';

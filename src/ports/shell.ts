@@ -1,7 +1,7 @@
 /** The interface for running commands on hosts. Commands are argument arrays, so no caller ever builds a shell string. */
 import { maxReasonLength } from '../model/text/untrusted-text.ts';
 import type { SshTarget } from '../model/guests/guest.ts';
-import { redactLikelySecrets } from '../model/text/redact.ts';
+import { redactLikelySecrets } from '../model/secrets/redact.ts';
 
 export interface Host {
   /** The name is also the alias under which the host's SSH key is looked up. */

@@ -1,5 +1,5 @@
 /** Access to `proxroll.timer`, the systemd timer that starts scheduled runs. */
-import type { TimerState } from '../model/time/schedule.ts';
+import type { TimerState } from '../model/schedules/schedule-syntax.ts';
 
 export interface RunTimer {
   read(): Promise<TimerState>;

@@ -2,7 +2,7 @@
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { emptyPackageSet } from '../model/packages/package-set.ts';
-import { computePlanDigest } from '../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../model/plan/plan-digest.ts';
 import { type QueryResult, knownValue, unknownValue } from '../model/query-result.ts';
 import type { StateStore } from '../ports/store.ts';
 import { readInventory, readInventoryChangeMarker } from '../engine/inventory/inventory-file.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseConfigText } from '../../src/config/load.ts';
-import type { TimerState } from '../../src/model/time/schedule.ts';
+import type { TimerState } from '../../src/model/schedules/schedule-syntax.ts';
 import { CalendarRejectedError, type RunTimer } from '../../src/ports/timer.ts';
 import type { CliActions } from '../../src/cli/interfaces.ts';
 import { runFakeCli } from './fake-environment.ts';

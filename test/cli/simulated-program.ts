@@ -19,7 +19,7 @@ import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSource
 import type { Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
-import { GrowingRedactor } from '../../src/model/text/redact.ts';
+import { GrowingRedactor } from '../../src/model/secrets/redact.ts';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
 import type { Mailer } from '../../src/ports/mail.ts';
 import type { Ports } from '../../src/ports/ports.ts';

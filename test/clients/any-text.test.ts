@@ -19,9 +19,9 @@ import {
   escapeControlCharacters,
   stripControlCharacters,
 } from '../../src/model/text/untrusted-text.ts';
-import { formatHoldSummary, isHoldActive } from '../../src/model/cluster/hold.ts';
+import { formatHoldSummary, isHoldActive } from '../../src/model/holds/holds-and-freezes.ts';
 import { parseSocketAddress } from '../../src/model/network/listen-address.ts';
-import { createRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
+import { createRedactor, redactLikelySecrets } from '../../src/model/secrets/redact.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
 import { normalizeUtf8DecodedText } from '../../src/model/text/encoding.ts';
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';

@@ -5,7 +5,7 @@ import { formatConfigKeyWithLocation, defaultConfigFile } from '../../src/config
 import { configSchema } from '../../src/config/schema.ts';
 import { gib } from '../../src/model/text/format.ts';
 import { knownValue } from '../../src/model/query-result.ts';
-import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../src/stages/pve/preflight-checks/preflight.ts';
 import { config, guest, clusterState } from '../builders/cluster.ts';
 import { omitLoadedConfigSource } from './without-source.ts';
 

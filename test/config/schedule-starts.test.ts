@@ -5,7 +5,7 @@ import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { createLocalShell } from '../../src/adapters/shell/local-shell.ts';
 import { createSystemdRunTimer } from '../../src/adapters/systemd/timer.ts';
 import { countStartsToCompare, findScheduledStartIssues } from '../../src/config/schedule-starts.ts';
-import { parseSchedule, toCalendarExpressions } from '../../src/model/time/schedule.ts';
+import { parseSchedule, toCalendarExpressions } from '../../src/model/schedules/schedule-syntax.ts';
 
 const parseStart = (text: string) => parseSchedule([text])[0] ?? assert.fail(`${text} is not a schedule`);
 const listHeadlines = (...args: Parameters<typeof findScheduledStartIssues>) =>

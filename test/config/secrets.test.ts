@@ -6,7 +6,7 @@ import { readSecrets, type SecretSourceReader } from '../../src/config/secrets.t
 import { configSchema } from '../../src/config/schema.ts';
 import { notificationKinds } from '../../src/model/notifications/message.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
-import { createRedactor } from '../../src/model/text/redact.ts';
+import { createRedactor } from '../../src/model/secrets/redact.ts';
 
 interface Setting {
   readonly files?: Readonly<Record<string, string | { readonly text: string; readonly mode: number }>>;

@@ -5,7 +5,7 @@ import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { createCommandLogger } from '../../src/logging/debug-log.ts';
 import { isConnectedToJournald } from '../../src/logging/journald.ts';
 import { createLogger, type Logger, type LoggerOptions } from '../../src/logging/logger.ts';
-import { createRedactor } from '../../src/model/text/redact.ts';
+import { createRedactor } from '../../src/model/secrets/redact.ts';
 
 const clock = { ...createSystemClock(), now: () => Date.UTC(2026, 0, 4, 4, 0, 1, 250) };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasMixedNodeVersions } from '../../src/model/cluster/node-versions.ts';
 import type { NodeFacts } from '../../src/model/cluster/node.ts';
-import { findUnmetVersionRequirements } from '../../src/model/guests/version-obstacles.ts';
+import { findUnmetVersionRequirements } from '../../src/model/migration/version-obstacles.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { node } from '../builders/cluster.ts';
 

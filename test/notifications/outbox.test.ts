@@ -4,7 +4,7 @@ import { SimDisk } from '../../sim/runtime/store.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
 import { createOutbox } from '../../src/cli/actions/notifications/outbox-file.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
-import { createRedactor } from '../../src/model/text/redact.ts';
+import { createRedactor } from '../../src/model/secrets/redact.ts';
 import { createNotifier, type Notifier } from '../../src/notifications/notifier.ts';
 import { DiskFullError, type StateStore } from '../../src/ports/store.ts';
 

@@ -303,7 +303,7 @@ const folderOrders: Readonly<Record<string, readonly string[]>> = {
     'clients',
     'discovery',
     'plan',
-    'checks',
+    'preflight-checks',
     'rollback',
     'release-upgrade',
     'guest-decisions',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createArgvMask, createShellCodeMask } from '../../src/model/secrets/echoed-arguments.ts';
 import { maskOldDocument } from '../../src/compat/old-documents.ts';
 import { describeArgv, describeShellCode, describeUrl, isShortened } from '../../src/model/secrets/public-form.ts';
-import { GrowingRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
+import { GrowingRedactor, redactLikelySecrets } from '../../src/model/secrets/redact.ts';
 
 const hash = '0123456789abcdef';
 

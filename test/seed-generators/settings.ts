@@ -2,7 +2,7 @@
  * The less common settings that a seed may enable, each with the changes to the world that make it relevant. Every setting has two random
  * streams of its own, one for whether it is enabled and one for its details, so adding a setting does not change the others.
  */
-import { formatMinuteOfDay, minutesPerDay } from '../../src/model/time/maintenance-window.ts';
+import { formatMinuteOfDay, minutesPerDay } from '../../src/model/maintenance-windows/maintenance-window.ts';
 import type { SeededRandom, RandomStream } from '../../sim/runtime/random.ts';
 import { randomAlertName } from '../../sim/swarm/fault-draws.ts';
 import {

@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test';
 import { inventoryPath, writeInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import type { Inventory } from '../../src/model/inventory/inventory.ts';
-import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../src/model/plan/plan-digest.ts';
 import type { WebUiRootOnlyData } from '../../src/web/page-actions.ts';
 import { at, plan, toJournalEntries, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
 import { auditor } from './fake-proxmox-login.ts';

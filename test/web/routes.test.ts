@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import { test } from 'node:test';
 import type { JournalEntry } from '../../src/model/run/event.ts';
-import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../src/model/plan/plan-digest.ts';
 import { savePlanByDigest } from '../../src/engine/approval/saved-plans.ts';
 import { began, toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
 import { answering, startPageFixture, type Answering } from './page-fixture.ts';

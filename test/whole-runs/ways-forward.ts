@@ -1,6 +1,6 @@
 /** Gives every check and pause code its way forward. A new code does not compile until it has a row here. */
 import type { PauseCode } from '../../src/model/run/pause.ts';
-import type { CheckName } from '../../src/stages/pve/checks/preflight.ts';
+import type { CheckName } from '../../src/stages/pve/preflight-checks/preflight.ts';
 
 export type ProblemCode = CheckName | 'approval' | 'schedule' | 'rollback' | PauseCode;
 

@@ -1,5 +1,5 @@
 /** Copies the backups of a real cluster's guests, so that the backup check finds the same in a rehearsal as in a run. */
-import { createBackupChecker } from '../../../src/gates/backups/backups.ts';
+import { createBackupChecker } from '../../../src/gates/backups/recent-backup.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';

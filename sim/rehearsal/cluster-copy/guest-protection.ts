@@ -1,5 +1,5 @@
 /** Copies what decides whether a guest gets a snapshot or a backup: its support for snapshots, and its backups on the storage that it names. */
-import { findNewest } from '../../../src/gates/backups/guest-backup.ts';
+import { findNewest } from '../../../src/gates/backups/backup-before-update.ts';
 import { formatGuestTitle } from '../../../src/model/guests/guest.ts';
 import { omitUndefined } from '../../../src/model/omit-undefined.ts';
 import type { InspectedSystem } from '../../../src/model/plan/planning-record.ts';

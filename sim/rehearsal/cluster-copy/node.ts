@@ -1,9 +1,9 @@
 /** Converts the discovered facts of a real node into a spec for the simulator. */
-import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/reboot/soft-reboot.ts';
+import { findBlockDeviceLostInSoftReboot } from '../../../src/gates/boot-safety/soft-reboot.ts';
 import type { DkmsFacts } from '../../../src/model/kernels/boot.ts';
-import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
+import { nodeHoldPath } from '../../../src/model/holds/holds-and-freezes.ts';
 import type { HostFacts, KernelFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
-import { extractPveVersion } from '../../../src/model/guests/migration-obstacles.ts';
+import { extractPveVersion } from '../../../src/model/migration/migration-obstacles.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { PackageSet } from '../../../src/model/packages/package-set.ts';
 import type { RedundantStorageFacts } from '../../../src/model/storage/storage-redundancy.ts';

@@ -11,7 +11,7 @@ import {
 import { matchesPattern } from '../../../src/model/packages/rejection.ts';
 import { placeholderCveIds } from '../../packages/apt-state.ts';
 import type { PackageSpec } from '../../world/spec.ts';
-import { getDriverName } from '../../../src/model/packages/drivers.ts';
+import { getDriverName } from '../../../src/model/reboot-required/driver-packages.ts';
 
 /** This is a typical size for a kernel package, because apt's simulation does not print sizes. */
 const kernelBytes = 110_000_000;

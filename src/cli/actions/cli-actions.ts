@@ -38,9 +38,9 @@ import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from
 import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/context/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { suggestConfig, suggestGuestLines } from '../suggestion/suggest-config.ts';
+import { suggestConfig, suggestGuestLines } from '../config-suggest/suggest-config.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
-import { writeScheduleSummary } from '../../web/dashboard/schedule-summary.ts';
+import { writeScheduleSummary } from '../../web/status-api/schedule-summary.ts';
 import type { CliActions } from '../interfaces.ts';
 import { readServiceActivity } from '../service/service-activity.ts';
 import { Exit } from '../errors/exit-codes.ts';

@@ -13,7 +13,7 @@ import {
   nodeHoldPath,
   parseHoldPeriods,
   type HoldRequest,
-} from '../../model/cluster/hold.ts';
+} from '../../model/holds/holds-and-freezes.ts';
 import { readClusterHold } from '../../engine/holds/cluster-hold.ts';
 import { readLatestAndUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';

@@ -4,7 +4,7 @@
  */
 import { readOrphanedDrain, releaseOrphanedDrainLock } from '../../engine/locks/orphaned-drain.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
-import { findOrphanedDrainObstacle, listOrphanedDrainRemains } from '../../stages/pve/checks/cluster/orphaned-drain.ts';
+import { findOrphanedDrainObstacle, listOrphanedDrainRemains } from '../../stages/pve/preflight-checks/cluster/orphaned-drain.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';

@@ -12,8 +12,8 @@ import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
 import { listBackupWarnings } from '../../stages/os-patching/backup/plan-warnings.ts';
-import { buildClusterHoldFinding } from '../../stages/pve/checks/cluster/holds.ts';
-import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/checks/reboot-readiness.ts';
+import { buildClusterHoldFinding } from '../../stages/pve/preflight-checks/cluster/holds.ts';
+import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/preflight-checks/reboot-readiness.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfaces.ts';
 import { createUnknownNodeError, CommandRefusedError } from '../errors/errors.ts';
@@ -28,7 +28,7 @@ import { limitRuntime } from '../../engine/context/node-limits.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { listDelayedDrains } from '../../stages/pve/guest-decisions/drain/drain-retry.ts';
 import { toNodeLimitFinding, type NodeLimit } from '../../model/run/node-limit.ts';
-import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/admission/approval-coverage.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit, listUnapprovedWork } from '../../gates/approval/approval-coverage.ts';
 import { readUsedTargets } from '../../engine/targets/used-targets.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
 

@@ -32,7 +32,7 @@ import { createNewsFilter, listBlockerKeys } from './notifications/news-filter.t
 import { recheckAlert } from './notifications/recheck-reminders.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
-import { startsMoreThanWeekly } from '../../model/time/schedule-times.ts';
+import { startsMoreThanWeekly } from '../../model/schedules/schedule-times.ts';
 import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './notifications/schedule-dates.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { Config } from '../../config/schema.ts';
 import { describeUnapprovedWork, isPlanApproved, triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
-import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest, limitPlanToReference } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
 import type { CliActions } from '../interfaces.ts';

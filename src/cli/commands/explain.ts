@@ -3,7 +3,7 @@ import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { ProblemCodeExplanation } from '../../model/run/finding.ts';
 import { pauseExplanations } from '../../report/status/pause-explanations.ts';
 import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
-import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
+import { pveCheckExplanations } from '../../stages/pve/preflight-checks/explanations.ts';
 import { releaseCheckExplanations } from '../../stages/pve/release-upgrade/explanations.ts';
 import { Exit, exitCodeExplanations } from '../errors/exit-codes.ts';
 import { CommandRefusedError } from '../errors/errors.ts';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding } from '../../model/run/finding.ts';
-import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { diffPlans, computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { listPlannedInterruptions } from '../../model/plan/planned-interruptions.ts';
 import { maskOldDocument } from '../../compat/old-documents.ts';

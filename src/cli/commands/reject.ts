@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { findProtectedProduct } from '../../model/packages/protected-packages.ts';
+import { findProtectedProduct } from '../../model/packages/never-downgraded.ts';
 import {
   assessRejection,
   normalizeRejectionTarget,
@@ -16,7 +16,7 @@ import {
 } from '../../model/packages/rejection.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { formatShortList, pluralize } from '../../model/text/format.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { formatRejectionTable } from '../../report/updates/rejections.ts';

@@ -5,7 +5,7 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findRequestedRun, listUnfinished, readRunToResume } from '../unfinished-run.ts';
-import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
+import { listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
 import { listAcceptedIds } from '../../model/run/acceptance.ts';
 import { describeAcceptancesOrThrow } from '../options/acceptances.ts';
 import type { CliActions } from '../interfaces.ts';

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { CommandRefusedError } from '../errors/errors.ts';

@@ -4,7 +4,7 @@ import { defaultConfigFile } from '../../config/source.ts';
 import type { OperatorTrigger } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { createPlainLogView } from '../output/live-view.ts';
 import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
@@ -27,12 +27,12 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { handleKilledService, runAsSystemdService } from '../service/service-mode.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
-import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
+import { listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
 import { describeAcceptancesOrThrow } from '../options/acceptances.ts';
 import { decodeServiceTarget } from '../../engine/service-options/run-request.ts';
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';
-import { fallbackPolicyLine } from '../../model/guests/evacuation-method.ts';
+import { fallbackPolicyLine } from '../../model/migration/evacuation-method.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {

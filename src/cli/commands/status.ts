@@ -27,7 +27,7 @@ import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { withCurrentResumeDate } from '../../engine/maintenance-windows/time-left.ts';
 import { isWatched } from '../../model/inventory/status.ts';
 import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
-import { isPlannedHold } from '../../model/cluster/hold.ts';
+import { isPlannedHold } from '../../model/holds/holds-and-freezes.ts';
 import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 
 const watchHint = 'Watch it: proxroll status --follow';

@@ -6,7 +6,7 @@ import { handleWebUiActionRequest } from '../actions/web-ui/page-actions.ts';
 import type { CliSession } from '../session.ts';
 import { toStored, webUiResultLayout } from '../../model/stored-names.ts';
 import { webUiOutput } from '../json/setup.ts';
-import { summarizeSchedules } from '../../web/dashboard/schedule-summary.ts';
+import { summarizeSchedules } from '../../web/status-api/schedule-summary.ts';
 import { findOrphanedDrain } from '../orphaned-drain.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 

@@ -1,6 +1,6 @@
 /** Describes the JSON of the commands that check and plan. */
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
-import type { PlanDifference } from '../../model/plan/plan-facts.ts';
+import type { PlanDifference } from '../../model/plan/plan-digest.ts';
 import type { Plan, SkippedMachine } from '../../model/plan/plan.ts';
 import type { PlannedInterruption } from '../../model/plan/planned-interruptions.ts';
 import type { Finding } from '../../model/run/finding.ts';

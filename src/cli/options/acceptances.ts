@@ -1,5 +1,5 @@
 /** Checks the ids given with `--accept` before the service is started, so that a mistake is reported at once. */
-import { decideAcceptances, listAcceptableFindings } from '../../gates/admission/acceptance.ts';
+import { decideAcceptances, listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
 import type { AcceptableFinding } from '../../model/run/acceptance.ts';
 import { formatList } from '../../model/text/format.ts';
 import { CommandRefusedError } from '../errors/errors.ts';

@@ -1,7 +1,7 @@
 /** Formats what the user reads before confirming a run: the plan and the findings. */
 import { pluralize } from '../../model/text/format.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import { formatFindings, type TextOutputOptions } from '../../report/plan/findings.ts';
 import { formatPlan, formatPlanSummary } from '../../report/plan/plan.ts';

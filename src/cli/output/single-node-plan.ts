@@ -1,5 +1,5 @@
 /** Shows the plan of a drain or a rollback before it starts. */
-import { listAcceptableFindings } from '../../gates/admission/acceptance.ts';
+import { listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { describeAcceptancesOrThrow } from '../options/acceptances.ts';

@@ -1,5 +1,5 @@
 /** Builds apt-get command lines and interprets their output. */
-import { redactUrlQueries } from '../../model/text/redact.ts';
+import { redactUrlQueries } from '../../model/secrets/redact.ts';
 import { isValidPackageName } from '../../model/text/untrusted-text.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';

@@ -2,7 +2,7 @@
  * Finds the repositories that `apt-get update` could not use. apt refreshes the others all the same, and keeps the last verified lists of
  * the broken ones. Source: seen with apt 2.6 and 3.0.
  */
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { nonEmptyLines, textQuery, type Query } from '../core/query.ts';

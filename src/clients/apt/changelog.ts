@@ -3,7 +3,7 @@ import { maxChangelogBytes, selectNewChangelogEntries } from '../../model/cves/c
 import type { PackageVersionChange } from '../../model/cves/source-updates.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { unknownValue, type QueryResult } from '../../model/query-result.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { assertNotCliOption, readOnlyCommand } from '../core/command.ts';
 import { rawQuery, type Query } from '../core/query.ts';

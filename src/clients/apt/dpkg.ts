@@ -1,7 +1,7 @@
 /** Queries dpkg for installed and partly installed packages. */
 import { assertNotCliOption, readOnlyCommand, splitCommandLineAtSpaces, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOutputOrThrow, textQuery, createUnparsableOutputError, type Query } from '../core/query.ts';
-import { redactUrlQueries } from '../../model/text/redact.ts';
+import { redactUrlQueries } from '../../model/secrets/redact.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { isGuestRuntimePackage } from '../../model/packages/guest-runtime.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';

@@ -1,7 +1,7 @@
 /** Simulates apt-get operations to find out what they would change. */
 import { isValidPackageChange, isValidPackageName } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture, type PackageChange, type PackageSet, type WithheldVersion } from '../../model/packages/package-set.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { buildAptDowngradeArgs, buildAptOnlyUpgradeArgs, skipPhasedUpdatesOptions } from './apt-get.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
 import { CommandFailedError, readOnlyCommand, assertNotCliOption, commandTimeoutsMs } from '../core/command.ts';

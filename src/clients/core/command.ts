@@ -1,7 +1,7 @@
 /** Builds and runs shell commands, and defines their errors and timeouts. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { abbreviateCommandLine, type CommandResult, type Argv, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
 import { standingWarningPattern } from './standing-warnings.ts';
 

@@ -1,5 +1,5 @@
 /** Extracts the reason for a failure from a program's log. */
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { findErrorLines, isFailureLineWithoutCause, getLastInformativeLines, stripErrorPrefix } from './error-lines.ts';
 import { standingWarningPattern } from './standing-warnings.ts';
 import { findPackageFailureCauses, findLogLineWhereDpkgWasKilled } from '../apt/failure-causes.ts';

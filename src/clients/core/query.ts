@@ -2,7 +2,7 @@
 import { abbreviateCommandLine, ShellError, type CommandResult, type Argv, type ShellCommand } from '../../ports/shell.ts';
 import { truncateLongLines } from '../../model/text/long-lines.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { CommandFailedError, UnparsableOutputError, type HostShell } from './command.ts';
 
 export interface Query<T> {

@@ -1,8 +1,8 @@
 /** Queries any Linux host for its boot id, clock, memory, disk space, reboot requests and holds. */
-import { maxHoldFileBytes, type HoldPath } from '../../model/cluster/hold.ts';
+import { maxHoldFileBytes, type HoldPath } from '../../model/holds/holds-and-freezes.ts';
 import type { FileSystemFacts, HoldFileContents, MemoryFacts } from '../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { normalizeUtf8DecodedText } from '../../model/text/encoding.ts';
 import {
   mutatingCommand,

@@ -19,7 +19,7 @@ import {
 import type { Query } from '../core/query.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { findNextStartMs } from '../../model/time/schedule-times.ts';
+import { findNextStartMs } from '../../model/schedules/schedule-times.ts';
 
 export function pveshGetCommand(path: string): ShellCommand {
   return withLargeOutputLimit(

@@ -1,6 +1,6 @@
 /** The keys with which earlier releases selected guests. */
 import { z } from 'zod';
-import { guestPolicies } from '../../model/guests/evacuation-method.ts';
+import { guestPolicies } from '../../model/migration/evacuation-method.ts';
 import { parseVmidReference } from '../../model/guests/selector.ts';
 import { parsePatchSwitch, type GuestPatchEntry } from '../sections/guest-patch.ts';
 import type { HookConfig } from '../sections/hooks.ts';

@@ -4,7 +4,7 @@
  */
 import type { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
-import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
+import { parseMaintenanceWindow } from '../../model/maintenance-windows/maintenance-window.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
 import { parseBoolean } from './boolean-text.ts';

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { findShellProgram } from '../../model/secrets/public-form.ts';
 import { isCommandKey } from '../public-config.ts';
-import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../model/secrets/redact.ts';
 import { findClosestMatch } from './did-you-mean.ts';
 import { isYamlMapping, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
 import { describeUnknownKey } from './unknown-keys.ts';

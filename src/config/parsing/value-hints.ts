@@ -1,6 +1,6 @@
 /** Says what to write instead of a value that looks natural but is ambiguous or unsupported. */
-import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
-import { parseScheduleEntry } from '../../model/time/schedule.ts';
+import { parseMaintenanceWindow } from '../../model/maintenance-windows/maintenance-window.ts';
+import { parseScheduleEntry } from '../../model/schedules/schedule-syntax.ts';
 import { isYamlMapping } from '../schema-keys.ts';
 
 const yes = /^(true|yes|on|enabled?)$/i;

@@ -1,8 +1,8 @@
 /** Defines the section `schedules`, and the values that its entries share with the top-level keys. */
 import { z } from 'zod';
 import { defaultScheduleName } from '../../model/schedules/run-schedule.ts';
-import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
-import { parseScheduleEntry } from '../../model/time/schedule.ts';
+import { parseMaintenanceWindow } from '../../model/maintenance-windows/maintenance-window.ts';
+import { parseScheduleEntry } from '../../model/schedules/schedule-syntax.ts';
 import { rebootModes } from './nodes.ts';
 import { addSchemaIssue } from './value-schemas.ts';
 

@@ -5,11 +5,11 @@
  * restarts; and for a machine whose turn was paused or falls into a later window.
  */
 import assert from 'node:assert/strict';
-import { admitPlanRevision, type PlanRevisionRequest } from '../../gates/admission/plan-revision.ts';
-import type { PlanWidening } from '../../gates/admission/plan-differences.ts';
+import { admitPlanRevision, type PlanRevisionRequest } from '../../gates/approval/plan-revision.ts';
+import type { PlanWidening } from '../../gates/approval/plan-differences.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { addDisruptedGuests, addHooks, removeHooks } from '../../model/plan/revise-plan.ts';
 import type { Step } from '../../model/plan/step.ts';

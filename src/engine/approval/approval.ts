@@ -1,7 +1,7 @@
 /** Stores which plan an administrator has approved for each schedule. */
 import { triggerRequiresPlanApproval, type StoredPlanApproval } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
 import type { StateStore } from '../../ports/store.ts';

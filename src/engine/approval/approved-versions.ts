@@ -3,7 +3,7 @@
  *
  * An operator's digest must match the plan exactly, but the timer's approval has to survive new packages. So discovery first limits each
  * apt machine to its approved packages, and planning leaves out the restarts and turns of guests and other machines that are not approved.
- * `gates/admission/approval-coverage.ts` then refuses a plan that still does more. The advance notice takes the same steps.
+ * `gates/approval/approval-coverage.ts` then refuses a plan that still does more. The advance notice takes the same steps.
  */
 import {
   getOriginalRunTrigger,
@@ -30,7 +30,7 @@ import { admitRevisedPlan, getAdmittedPlan } from './admit-revision.ts';
 import { readApprovedPlan } from './approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { skipUnapprovedMachines } from '../../gates/admission/approval-coverage.ts';
+import { skipUnapprovedMachines } from '../../gates/approval/approval-coverage.ts';
 import { amendRunSpec } from '../../config/run-config.ts';
 
 /**

@@ -3,7 +3,7 @@
  */
 import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import { maskOldDocument } from '../../compat/old-documents.ts';
 import { fromStored, savedPlanLayout, toStored } from '../../model/stored-names.ts';

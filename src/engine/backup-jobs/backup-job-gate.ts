@@ -8,7 +8,7 @@ import { knownValue, type QueryResult } from '../../model/query-result.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { readBackupJobs } from './backup-jobs.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { getTimeLeftMs } from '../maintenance-windows/time-left.ts';
 import type { Config } from '../../config/schema.ts';

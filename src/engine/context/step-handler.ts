@@ -14,7 +14,7 @@ import type { MachineStageName, MachineStepName } from '../../model/plan/machine
 import { isRichText, type RichText } from '../../model/text/rich-text.ts';
 
 /**
- * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
+ * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-timeouts-and-attempts.ts` provides the timeouts and retry
  * limits.
  */
 export interface StepHandler<S, R extends StepCrashRecoveryData = StepCrashRecoveryData> {

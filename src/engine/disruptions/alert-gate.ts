@@ -7,7 +7,7 @@ import { readAlertmanagerFacts } from '../alertmanager/connection.ts';
 import { listSilenceChanges } from '../alertmanager/silences.ts';
 import { listActiveGuestMoves } from '../journal/run-state.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import type { Obstacle } from './obstacles.ts';
 import type { DesiredSilence } from '../../model/run/silence.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';

@@ -5,7 +5,7 @@ import { unknownValue, type QueryResult } from '../../model/query-result.ts';
 import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { getStepHandler, minutesToMs } from '../waiting/step-limits.ts';
+import { getStepHandler, minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
 import type { Obstacle } from './obstacles.ts';
 import { rich, type RichText } from '../../model/text/rich-text.ts';

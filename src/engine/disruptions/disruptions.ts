@@ -15,7 +15,7 @@ import type { PauseError } from '../../model/run/pause.ts';
 import { beginSilences, endSilences } from '../alertmanager/silences.ts';
 import { runAfterHooks, runBeforeHooks, tryBeforeHooksForRollback, warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { unwrapQueryResultOrThrow } from '../errors/transient-errors.ts';
 import { retryTransientErrors } from '../errors/retry.ts';
 import { valueOrDefault } from '../../model/query-result.ts';

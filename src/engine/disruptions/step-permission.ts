@@ -14,7 +14,7 @@ import {
   throwIfPauseOrCancelRequested,
 } from '../requests/control-requests.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { getStepHandler } from '../waiting/step-limits.ts';
+import { getStepHandler } from '../waiting/step-timeouts-and-attempts.ts';
 import { StepNotAllowedError } from '../errors/transient-errors.ts';
 import { areGuestsDownForNode, findAlertObstacle, maxAlertWaitInStepMs } from './alert-gate.ts';
 import { findDependencyObstacle } from './disruption-gate.ts';

@@ -10,7 +10,7 @@ import { ProcessStoppedError, CancelRequestedError } from '../requests/control-r
 import { isTransientError } from './transient-errors.ts';
 import { createUnresponsiveHostPause } from '../waiting/unresponsive-hosts.ts';
 import type { Runtime } from '../context/runtime.ts';
-import { getStepHandler } from '../waiting/step-limits.ts';
+import { getStepHandler } from '../waiting/step-timeouts-and-attempts.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** Returns the pause for an error, or `undefined` if the error is a bug. */

@@ -1,5 +1,5 @@
 /** Names the services and containers that have not come back in the guests that were restarted for a node or another machine. */
-import { describeFinding, judgeWorkloads } from '../../gates/machine-health/workloads.ts';
+import { describeFinding, judgeWorkloads } from '../../gates/machine-health/services-and-containers.ts';
 import { findWorkload, isRunning, parseWorkload } from '../../model/health/workload.ts';
 import type { RunContext } from '../context/run-context.ts';
 

@@ -22,7 +22,7 @@ import { buildRecoveryTargets, listNodeBaselines, listRunBaselines, toMachineBas
 import { takeGuestBaseline, type ShareServerLocator } from './health-probes.ts';
 import { readServedResources } from './served-resources.ts';
 import type { MachineIdentity } from '../../gates/disruption/dependencies.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { defaultMaxPollMs, waitForDuration, waitUntil, type PollResult, type Wait } from '../waiting/wait.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { rich } from '../../model/text/rich-text.ts';

@@ -3,7 +3,7 @@ import type { HostShell } from '../../clients/core/command.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import type { RunTrigger } from '../../gates/admission/admission.ts';
-import { clusterHoldPath, isHeldAt, type ClusterHold } from '../../model/cluster/hold.ts';
+import { clusterHoldPath, isHeldAt, type ClusterHold } from '../../model/holds/holds-and-freezes.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { Runtime } from '../context/runtime.ts';
 

@@ -1,5 +1,5 @@
 /** Decides whether a run may begin work on another machine. */
-import { formatHoldSummary } from '../../model/cluster/hold.ts';
+import { formatHoldSummary } from '../../model/holds/holds-and-freezes.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { isRunUnattended } from '../journal/run-state.ts';

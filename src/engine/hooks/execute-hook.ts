@@ -24,7 +24,7 @@ import { isHookCommandMasked } from '../../model/hooks/hook-secrets.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { createArgvMask } from '../../model/secrets/echoed-arguments.ts';
 import { formatList } from '../../model/text/format.ts';
-import { secretPlaceholder, type Redact } from '../../model/text/redact.ts';
+import { secretPlaceholder, type Redact } from '../../model/secrets/redact.ts';
 import { ProcessStoppedError } from '../requests/control-requests.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
 import { isTransientError } from '../errors/transient-errors.ts';

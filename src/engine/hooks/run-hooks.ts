@@ -32,7 +32,7 @@ import { getTemporaryChangeId, type PendingAfterHook } from '../../model/run/tem
 import { formatDuration } from '../../model/text/format.ts';
 import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../requests/control-requests.ts';
 import { getLocalShell, type RunContext } from '../context/run-context.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { executeHookCommand, findLastHookExecution, hasMaskedFailure, retryLocalCommand } from './execute-hook.ts';
 import { createLostHookPause, findAfterHookSettings, giveUpAfterHook, isAfterCallLost } from './lost-hooks.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';

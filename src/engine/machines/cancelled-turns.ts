@@ -8,7 +8,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import { CancelRequestedError, ignoringControlRequests } from '../requests/control-requests.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { findStepHandler } from '../waiting/step-limits.ts';
+import { findStepHandler } from '../waiting/step-timeouts-and-attempts.ts';
 import { listOmittedRestartNotes, listPendingRestartNotes } from './late-restart.ts';
 import { hasUpdateCommandFailed } from '../turns/remaining-work.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';

@@ -1,7 +1,7 @@
 /** Removes the automatic rejections that are over. Planning does not rely on that, so a failure is only a warning. */
 import { liftRejections, RejectionListError } from '../../clients/proxmox/cluster/rejections.ts';
 import { isRejectionOfGoneGuest } from '../../gates/run-control/failure-limit.ts';
-import { listEndedRejections, omitInstalledRejections } from '../../model/packages/failed-sets.ts';
+import { listEndedRejections, omitInstalledRejections } from '../../model/packages/rejection-expiry.ts';
 import { isSameRejection, listAutomaticRejections, type Rejection } from '../../model/packages/rejection.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { knownValue } from '../../model/query-result.ts';

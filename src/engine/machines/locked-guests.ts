@@ -13,7 +13,7 @@ import type { MachinePatchStage } from '../context/runtime.ts';
 import { findBackupObstacle, getMaxRunningBackupWaitMs, getSpareMs, hasMetRunningJob } from '../backup-jobs/backup-job-gate.ts';
 import type { PendingTurn } from '../backup-jobs/backup-job-gate.ts';
 import { estimateMachineTurn } from '../maintenance-windows/time-left.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';

@@ -2,7 +2,7 @@
  * Patches the machines of a stage, several at a time. A "turn" is the sequence of steps that patches one machine. If a machine fails, the
  * run continues without it.
  */
-import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/rollback.ts';
+import { allowsAutomaticRollback, maxAutoRollbackSnapshotAgeMs } from '../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';

@@ -4,7 +4,7 @@ import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { getStepRecoveryData } from '../journal/run-state.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { getStepHandler } from '../waiting/step-limits.ts';
+import { getStepHandler } from '../waiting/step-timeouts-and-attempts.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
 import { getStepStatus, isRestartStep } from '../turns/turn-progress.ts';
 import { isGuestRestartDeferredToNodeReboot } from '../turns/turn-steps.ts';

@@ -11,7 +11,7 @@ import {
   getMaintenanceWindowStatus,
   type MaintenanceWindow,
   type MaintenanceWindowStatus,
-} from '../../model/time/maintenance-window.ts';
+} from '../../model/maintenance-windows/maintenance-window.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { PatchDurationEstimate } from '../context/runtime.ts';
 import { readTimeline } from '../journal/timeline.ts';

@@ -14,7 +14,7 @@ import {
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
-import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-facts.ts';
+import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { maskRepositoryPaths } from '../../model/packages/repository-paths.ts';

@@ -28,7 +28,7 @@ import { listSkippedMachines } from '../outcome/skipped-machines.ts';
 import { listUnfinishedHooks, runHooksAfterRun, runHooksBeforeRun } from '../hooks/whole-run-hooks.ts';
 import { endAllDisruptions } from '../disruptions/disruptions.ts';
 import type { DisruptionOutcome } from '../../model/run/disruption.ts';
-import { isRunBoundToPlan, mayHaveNewerLists } from '../../gates/admission/plan-revision.ts';
+import { isRunBoundToPlan, mayHaveNewerLists } from '../../gates/approval/plan-revision.ts';
 import { limitPossibleRestarts } from '../../model/plan/possible-restarts.ts';
 import { addHooks, replaceMachinePlans } from '../../model/plan/revise-plan.ts';
 import { admitConfiguredHooks, admitRevisedPlan, getAdmittedPlan } from '../approval/admit-revision.ts';

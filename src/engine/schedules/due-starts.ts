@@ -1,7 +1,7 @@
 /** Decides which schedules are due, and what a start by the timer does with them. Like the timer, it follows the wall clock. */
 import { listSchedules } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
-import { listStartsMs } from '../../model/time/schedule-times.ts';
+import { listStartsMs } from '../../model/schedules/schedule-times.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 import type { HoldingRun } from '../../model/schedules/schedule-status.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the date that messages give for the timer's next attempt at a schedule. */
 import { findSchedule } from '../../config/schedules.ts';
-import { findFirstUnheldMs, isHeldAt } from '../../model/cluster/hold.ts';
-import { findNextStartMs } from '../../model/time/schedule-times.ts';
+import { findFirstUnheldMs, isHeldAt } from '../../model/holds/holds-and-freezes.ts';
+import { findNextStartMs } from '../../model/schedules/schedule-times.ts';
 import { readClusterHoldFile } from '../holds/cluster-hold.ts';
 import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import { isLastScheduleRemoved } from './missed-starts.ts';

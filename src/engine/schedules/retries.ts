@@ -7,7 +7,7 @@
 import { findSchedule, type Schedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { triggerRequiresPlanApproval } from '../../gates/admission/admission.ts';
-import { findNextStartMs, listStartsMs } from '../../model/time/schedule-times.ts';
+import { findNextStartMs, listStartsMs } from '../../model/schedules/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readRun } from '../stored-runs/stored-runs.ts';

@@ -1,5 +1,5 @@
 /** Determines which findings the administrator has accepted with `--accept` when a run starts or resumes. */
-import { decideAcceptances, listAcceptableFindings } from '../../gates/admission/acceptance.ts';
+import { decideAcceptances, listAcceptableFindings } from '../../gates/admission/acceptable-findings.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { listAcceptedIds, type AcceptedFinding } from '../../model/run/acceptance.ts';
 import type { Finding } from '../../model/run/finding.ts';

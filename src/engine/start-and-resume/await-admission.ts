@@ -10,8 +10,8 @@ import {
   type RunAdmissionVerdict,
 } from '../../gates/admission/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import type { ClusterHold } from '../../model/cluster/hold.ts';
-import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { ClusterHold } from '../../model/holds/holds-and-freezes.ts';
+import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { readApprovedPlan } from '../approval/approval.ts';
@@ -27,14 +27,14 @@ import { savePlanByDigest } from '../approval/saved-plans.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { getConfiguredWindowStatus } from '../maintenance-windows/time-left.ts';
 import { getPollIntervalMs, createWaitContext, waitUntil, type PollResult } from '../waiting/wait.ts';
-import { listRequestedAcceptances } from '../../gates/admission/acceptance.ts';
+import { listRequestedAcceptances } from '../../gates/admission/acceptable-findings.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { getAppliedScheduleName } from '../../config/schedules.ts';
 import type { CompletedListRefresh } from '../../model/run/list-refresh.ts';
 import { selectRecentRefreshes } from '../package-lists/recent-refreshes.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { limitRuntime } from '../context/node-limits.ts';
-import { findUnapprovedNodeLimit, hasWorkDespiteLimit } from '../../gates/admission/approval-coverage.ts';
+import { findUnapprovedNodeLimit, hasWorkDespiteLimit } from '../../gates/approval/approval-coverage.ts';
 
 interface Observation {
   /** The id that the run gets if it begins. */

@@ -10,7 +10,7 @@ import { excludeAllNodes, type MachinePatchStage, type Runtime } from '../contex
 import { findReservation } from '../paused-runs/reservations.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
-import { listStartsMs } from '../../model/time/schedule-times.ts';
+import { listStartsMs } from '../../model/schedules/schedule-times.ts';
 
 /**
  * Returns a runtime whose checks, plans and cluster lock know the reservations.

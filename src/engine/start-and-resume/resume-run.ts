@@ -13,7 +13,7 @@ import { deleteUsedApproval } from '../planning/plan-run.ts';
 import { writeResumeMarker } from '../stored-runs/stored-runs.ts';
 import type { Runtime, Stages } from '../context/runtime.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
-import { findStepHandler, minutesToMs } from '../waiting/step-limits.ts';
+import { findStepHandler, minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { retryTransientErrors } from '../errors/retry.ts';
 import { collectAcceptancesAtResume } from './acceptances.ts';
 import { pauseWithoutClusterLock } from './pause-without-lock.ts';

@@ -8,10 +8,10 @@
  * 4. The rollback's journal begins with the stored plan. The resume marker and the cluster lock stay in place in between.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { listRequestedAcceptances } from '../../gates/admission/acceptance.ts';
+import { listRequestedAcceptances } from '../../gates/admission/acceptable-findings.ts';
 import { admitRun } from '../../gates/admission/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { describePlanDifferences } from '../../model/plan/plan-facts.ts';
+import { describePlanDifferences } from '../../model/plan/plan-digest.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import type { RollbackHandover } from '../../model/run/handover.ts';
 import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';

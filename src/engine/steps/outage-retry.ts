@@ -4,7 +4,7 @@ import { PauseError } from '../../model/run/pause.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { getTimeLeftMs } from '../maintenance-windows/time-left.ts';
-import { minutesToMs } from '../waiting/step-limits.ts';
+import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../waiting/wait.ts';
 
 const minIntervalMs = 60_000;

@@ -2,7 +2,7 @@
 import type { Step } from '../../model/plan/step.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { runOrReturnSkipReason } from '../errors/failures.ts';
-import { findStepHandler } from '../waiting/step-limits.ts';
+import { findStepHandler } from '../waiting/step-timeouts-and-attempts.ts';
 
 /** Records nothing if the machine cannot be read. Reports then say that the step may have been partly done. */
 export async function recordPartialResult(step: Step, context: RunContext): Promise<void> {

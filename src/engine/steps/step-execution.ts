@@ -8,7 +8,7 @@ import { ShellError } from '../../ports/shell.ts';
 import { ProcessStoppedError } from '../requests/control-requests.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { PendingStepStatus, StepHandler, StepLimit } from '../context/step-handler.ts';
-import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from '../waiting/step-limits.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits, type StepTimeoutAndRetryLimits } from '../waiting/step-timeouts-and-attempts.ts';
 import { createUnresponsiveHostPause, getUnresponsiveHostName } from '../waiting/unresponsive-hosts.ts';
 import { getPollIntervalMs, waitUntil, type PendingPoll, type PollResult, type WaitPurpose } from '../waiting/wait.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';

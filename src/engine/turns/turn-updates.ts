@@ -1,5 +1,5 @@
 /** Lists what a machine's turn installs, with its `update` command as one of the updates, and which of that may have broken it. */
-import { describeCommandAsUpdate, updateCommandName } from '../../model/packages/failed-sets.ts';
+import { describeCommandAsUpdate, updateCommandName } from '../../model/packages/rejection-expiry.ts';
 import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';

@@ -14,14 +14,14 @@
  */
 import type { Config } from '../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
-import type { ClusterHold } from '../../model/cluster/hold.ts';
+import type { ClusterHold } from '../../model/holds/holds-and-freezes.ts';
 import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
-import { describePlanDifferences, computePlanDigest, limitPlanToReference, referenceMatchesPlan } from '../../model/plan/plan-facts.ts';
+import { describePlanDifferences, computePlanDigest, limitPlanToReference, referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import type { MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
+import type { MaintenanceWindowStatus } from '../../model/maintenance-windows/maintenance-window.ts';
 import type { RollbackRequest } from '../../model/run/rollback.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
-import { listUnapprovedWork, type ApprovalSettings } from './approval-coverage.ts';
+import { listUnapprovedWork, type ApprovalSettings } from '../approval/approval-coverage.ts';
 import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 

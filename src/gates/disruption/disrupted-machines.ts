@@ -2,9 +2,9 @@
 import { findMachineConfigByVmid } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { getNodeOrThrow, type ClusterState, type HaServiceFacts } from '../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, type GuestFacts, getHaServiceId } from '../../model/guests/guest.ts';
-import { getHaFailbackNode, hasHaFailback } from '../../model/guests/ha-rules.ts';
+import { getHaFailbackNode, hasHaFailback } from '../../model/migration/ha-rules.ts';
 import { toSelectableGuest } from '../../model/guests/selector.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Plan } from '../../model/plan/plan.ts';

@@ -8,12 +8,18 @@
 import { listNodesWithout, type NodesConfig } from '../../config/node-settings.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NodeFacts } from '../../model/cluster/node.ts';
-import { indexStoragesByNode, isEfiDisk, isFullyReplicated, listLocalDisks, listUnreplicatedDisks } from '../../model/guests/disks.ts';
-import { isHaManagedGuest } from '../../model/guests/evacuation-method.ts';
+import {
+  indexStoragesByNode,
+  isEfiDisk,
+  isFullyReplicated,
+  listLocalDisks,
+  listUnreplicatedDisks,
+} from '../../model/migration/local-disks.ts';
+import { isHaManagedGuest } from '../../model/migration/evacuation-method.ts';
 import { getRequiredMemoryBytes, type GuestConfig, type GuestFacts } from '../../model/guests/guest.ts';
-import { getHaNodePriorities, listHaDrainTargets } from '../../model/guests/ha-rules.ts';
-import { findPathsNotInstalledOnNode } from '../../model/guests/host-paths.ts';
-import { findHardwareObstacles, findReasonsGuestCannotMove } from '../../model/guests/migration-obstacles.ts';
+import { getHaNodePriorities, listHaDrainTargets } from '../../model/migration/ha-rules.ts';
+import { findPathsNotInstalledOnNode } from '../../model/migration/host-paths.ts';
+import { findHardwareObstacles, findReasonsGuestCannotMove } from '../../model/migration/migration-obstacles.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { formatBytes, formatList } from '../../model/text/format.ts';
 

@@ -10,7 +10,7 @@ import {
   evacuationNeedsTargetNode,
   getGuestPolicy,
   type GuestPolicyConfig,
-} from '../../model/guests/evacuation-method.ts';
+} from '../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import type { GuestEvacuation, Plan } from '../../model/plan/plan.ts';

@@ -1,10 +1,10 @@
 /** Decides whether guests may return to a node after manual maintenance. */
-import { extractPveVersion } from '../../model/guests/migration-obstacles.ts';
+import { extractPveVersion } from '../../model/migration/migration-obstacles.ts';
 import { getMajorVersion } from '../../model/packages/version.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { PauseReason } from '../../model/run/pause.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
-import type { RecoveryProblem } from '../admission/acceptance.ts';
+import type { RecoveryProblem } from '../admission/acceptable-findings.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface MaintainedNodeFacts {

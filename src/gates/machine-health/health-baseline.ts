@@ -8,8 +8,8 @@ import type { MachineBaseline, NodeResourceUse, ServedResources, StorageState, S
 import { formatShortList } from '../../model/text/format.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { parseWorkload, type WorkloadReading } from '../../model/health/workload.ts';
-import { steadyAfterMs } from './steadiness.ts';
-import { judgeWorkloads, listCrashingSince, listFailures } from './workloads.ts';
+import { steadyAfterMs } from './crash-loops.ts';
+import { judgeWorkloads, listCrashingSince, listFailures } from './services-and-containers.ts';
 
 /** Returns whether proxroll may run commands inside this guest, which only the administrator's choice to have it patched allows. */
 export function isGuestEnrolled(guest: PatchCandidate, config: Pick<Config, 'guests' | 'machines'>): boolean {

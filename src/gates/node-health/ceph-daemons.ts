@@ -1,7 +1,7 @@
 /** Compares a node's Ceph daemons with its baseline. */
 import { formatCephDaemon, type CephDaemon, type PresentCephFacts } from '../../model/cluster/ceph.ts';
 import { listCephDaemonProblems, listExpendableCephDaemons } from '../ceph/ceph-recovery.ts';
-import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
+import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './comparison.ts';
 
 export function compareCephDaemons(question: NodeHealthQuestion): readonly Difference[] {
   const { moment, baseline, observed } = question;

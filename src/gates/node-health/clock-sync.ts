@@ -1,6 +1,6 @@
 /** Compares a node's time synchronisation with its baseline. */
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
-import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
+import { compareReading, isVerified, type Difference, type NodeHealthQuestion } from './comparison.ts';
 
 /** Once a node has synchronised its clock, the check `clocks` watches the offset, and a time server's outage is not the node's fault. */
 export function compareClock(question: NodeHealthQuestion, { clockSynchronised }: NodeReadings): readonly Difference[] {

@@ -1,6 +1,6 @@
 /** Compares a node's corosync links with its baseline. */
 import type { NodeReadings } from '../../model/cluster/node-health.ts';
-import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './comparison.ts';
 
 /** A lost link may be accepted, because another one must be working if the node is a member of the cluster. */
 export function compareCorosyncLinks(question: NodeHealthQuestion, { corosyncLinks }: NodeReadings): readonly Difference[] {

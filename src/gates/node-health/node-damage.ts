@@ -3,7 +3,7 @@ import type { Config } from '../../config/schema.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { noUpdateTrials } from '../../model/kernels/update-trials.ts';
 import { knownValue, valueOrDefault } from '../../model/query-result.ts';
-import { assessRepair } from '../rollback/repair.ts';
+import { assessRepair } from '../rollback/node-rollback.ts';
 import { judgeNodeByRecord } from './watched-nodes.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
 

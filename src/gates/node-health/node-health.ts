@@ -8,17 +8,17 @@
  * - In a `later-run`, it blocks a run that would spread the node's kernel, and is otherwise a warning.
  */
 import type { NodeHealthVerdict, NodeProblem } from '../../model/cluster/node-health.ts';
-import { getAcceptanceId } from '../admission/acceptance.ts';
-import { compareStorages } from './cluster-areas.ts';
+import { getAcceptanceId } from '../admission/acceptable-findings.ts';
+import { compareStorages } from './storages.ts';
 import { compareCephDaemons } from './ceph-daemons.ts';
-import { comparePools } from './disk-areas.ts';
+import { comparePools } from './zfs-pools.ts';
 import { compareRedundancy } from './redundant-volumes.ts';
-import { compareBoots, compareKernelLog, compareRunningKernel } from './kernel-areas.ts';
-import { compareInterfaces } from './network-areas.ts';
+import { compareBoots, compareKernelLog, compareRunningKernel } from './kernel-errors-and-crashes.ts';
+import { compareInterfaces } from './network-interfaces.ts';
 import { compareCorosyncLinks } from './corosync-links.ts';
 import { compareClock } from './clock-sync.ts';
-import { isVerified, type Difference, type NodeHealthQuestion } from './question.ts';
-import { compareFailedUnits, compareRestarts, compareServices } from './service-areas.ts';
+import { isVerified, type Difference, type NodeHealthQuestion } from './comparison.ts';
+import { compareFailedUnits, compareRestarts, compareServices } from './services.ts';
 
 const hostComparisons = [
   compareServices,

@@ -6,7 +6,7 @@ import { isKernelFault } from '../../model/kernels/kernel-faults.ts';
 import type { NodeHealthVerdict, NodeProblem } from '../../model/cluster/node-health.ts';
 import { listKernelRecords, type KernelRecord } from '../../model/kernels/update-trials.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { getAcceptanceId } from '../admission/acceptance.ts';
+import { getAcceptanceId } from '../admission/acceptable-findings.ts';
 import { findStoredFailure, getSuspectKernelKey } from '../kernels/failed-kernels.ts';
 import { getRunningKernel, isKernelAwaited, isLatestRecord, keepOpenAreas, listWatchedNodes, type WatchedNode } from './watched-nodes.ts';
 

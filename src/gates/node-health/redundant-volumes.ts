@@ -3,7 +3,7 @@ import type { NodeReadings } from '../../model/cluster/node-health.ts';
 import type { RedundantStorageFacts, VolumeBaseline } from '../../model/storage/storage-redundancy.ts';
 import { knownValue } from '../../model/query-result.ts';
 import { listRedundancyShortfalls } from '../storage/storage-redundancy.ts';
-import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './question.ts';
+import { compareReading, isVerified, warnIf, type Difference, type NodeHealthQuestion } from './comparison.ts';
 
 /** Returns at most one difference, which covers all volumes. */
 export function compareRedundancy(question: NodeHealthQuestion, { redundancy = knownValue([]) }: NodeReadings): readonly Difference[] {

@@ -10,7 +10,7 @@ import { compareVersions } from '../../model/packages/version.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault } from '../../model/query-result.ts';
 import { judgeNodeHealth } from './node-health.ts';
-import type { UnchangedNode } from './question.ts';
+import type { UnchangedNode } from './comparison.ts';
 import { omitEverydayFaults, omitWarningsOutsideKernelLog } from '../kernels/proven-kernels.ts';
 
 /** A node that runs a recorded kernel, which other nodes do not run yet, or which has open areas. */

@@ -1,5 +1,5 @@
 /** Decides when failures stop an update from reaching further machines, within a run and across runs. */
-import { automaticRejectionAuthor, mayBeSecurityFix } from '../../model/packages/failed-sets.ts';
+import { automaticRejectionAuthor, mayBeSecurityFix } from '../../model/packages/rejection-expiry.ts';
 import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 import type { Rejection } from '../../model/packages/rejection.ts';
 import { findDamagingTurn, type MachineRecord, type TurnResult } from '../../model/records/machine-record.ts';

@@ -7,7 +7,7 @@ import { findThinPoolProblem, type ThinPoolUsage } from '../../model/storage/thi
 import type { GuestVolume } from '../../model/guests/guest.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { formatBytes } from '../../model/text/format.ts';
-import { isVolumeInSnapshots } from '../../model/guests/disks.ts';
+import { isVolumeInSnapshots } from '../../model/migration/local-disks.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export interface PoolFacts {

@@ -9,7 +9,7 @@ import {
   chooseEvacuationMethod,
   type GuestPolicyConfig,
   type EvacuationMethod,
-} from '../../model/guests/evacuation-method.ts';
+} from '../../model/migration/evacuation-method.ts';
 import {
   guestToMachineIdentity,
   nodeToMachineIdentity,

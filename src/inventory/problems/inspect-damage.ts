@@ -5,8 +5,8 @@ import { fstabMountsAndSharesQuery } from '../../clients/linux/share-mounts.ts';
 import { getHostShell, type RunContext } from '../../engine/context/run-context.ts';
 import { buildRecoveryTargets, listNodeBaselines, listOutdatedBaselines, toMachineBaseline } from '../../engine/health/baselines.ts';
 import { waitUntil, type PollResult } from '../../engine/waiting/wait.ts';
-import { describeCrashing, listCrashing, steadyAfterMs } from '../../gates/machine-health/steadiness.ts';
-import { listCrashingSince, listFailures } from '../../gates/machine-health/workloads.ts';
+import { describeCrashing, listCrashing, steadyAfterMs } from '../../gates/machine-health/crash-loops.ts';
+import { listCrashingSince, listFailures } from '../../gates/machine-health/services-and-containers.ts';
 import { isRunning, type Workload } from '../../model/health/workload.ts';
 import { findPostRestartHealthProblem } from '../../gates/machine-health/recovery.ts';
 import { listUnconfiguredItems, omitRemovedItems } from '../../gates/machine-health/removed-on-purpose.ts';
@@ -20,9 +20,9 @@ import { compareHealth, type HealthComparison } from '../../stages/os-patching/h
 import { observeMachine } from '../../stages/os-patching/health/observe-machine.ts';
 import { noExtraChecks, readHealth } from '../../stages/os-patching/health/read-baseline.ts';
 import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/health/recorded-baseline.ts';
-import { stableForMs } from '../../stages/os-patching/verdict/settling.ts';
+import { stableForMs } from '../../stages/os-patching/verdict/startup-grace-period.ts';
 import { advanceVerdict, type HealthVerdict } from '../../stages/os-patching/verdict/verdict.ts';
-import { listHaRecoveryProblems } from '../../stages/pve/steps/verify/recovery-checks.ts';
+import { listHaRecoveryProblems } from '../../stages/pve/steps/verify/rejoin-checks.ts';
 import { checkWebInterface } from '../../stages/pve/steps/verify/upgrade-damage.ts';
 import { readTurn } from '../../engine/turns/turn-state.ts';
 

@@ -9,7 +9,7 @@ import { describeObstacle } from '../../model/run/node-limit.ts';
 import { defaultScheduleName, formatNodeRetryOption } from '../../model/schedules/run-schedule.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
-import { findRemainingObstacle } from '../../stages/pve/checks/node-limits.ts';
+import { findRemainingObstacle } from '../../stages/pve/preflight-checks/node-limits.ts';
 import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 
 const endedCause = 'the timer had to skip its update or reboot, for an obstacle that has gone since';

@@ -5,7 +5,7 @@
  * in PVE::HA::LRM, on releases 8 and 9). If the HA manager reads that report, it counts the node as online for a round and sends guests
  * there. Without a new report, the node stays in maintenance, and its guests keep their HA protection on the other nodes.
  */
-import { isNodeFavouredByRule, listRulesOfService } from '../guests/ha-rules.ts';
+import { isNodeFavouredByRule, listRulesOfService } from '../migration/ha-rules.ts';
 import { getNodeOrThrow, type ClusterState, type HaFacts, type HaServiceFacts } from './cluster-state.ts';
 import { lacksUidSupport, supportsUids, withPendingPackages } from './node-versions.ts';
 import type { TaskFacts } from './task.ts';

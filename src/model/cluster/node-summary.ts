@@ -1,7 +1,7 @@
 /** Summarizes the state of a node just before its reboot, for the reboot notification. */
 import { formatBytes } from '../text/format.ts';
 import type { HostFacts } from './node.ts';
-import { extractPveVersion } from '../guests/migration-obstacles.ts';
+import { extractPveVersion } from '../migration/migration-obstacles.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { StorageFacts } from './cluster-state.ts';
 

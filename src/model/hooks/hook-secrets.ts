@@ -4,7 +4,7 @@
  */
 import { omitUndefined } from '../omit-undefined.ts';
 import { hashArgv, toPublicArgv } from '../secrets/public-form.ts';
-import { secretPlaceholder } from '../text/redact.ts';
+import { secretPlaceholder } from '../secrets/redact.ts';
 import type { HookPhase, PlannedHook } from './hook.ts';
 
 export function isHookCommandMasked(command: readonly string[]): boolean {

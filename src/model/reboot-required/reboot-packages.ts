@@ -1,5 +1,5 @@
 /** Names the packages whose upgrade makes a node or another machine need a reboot. */
-import { driverPackagePatterns } from '../packages/drivers.ts';
+import { driverPackagePatterns } from './driver-packages.ts';
 
 /**
  * Upgrading one of these packages requires a reboot. Kernels are not listed, because they are checked by comparing the running kernel with

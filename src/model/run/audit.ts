@@ -3,7 +3,7 @@
  *
  * The event `run.began` has the user and the reason. A used approval is deleted, so `plan.made` keeps a copy of it.
  */
-import { redactLikelySecrets } from '../text/redact.ts';
+import { redactLikelySecrets } from '../secrets/redact.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 
 /** The approval that admitted a run. The run copies it into its journal, because an approval is deleted once it is used. */

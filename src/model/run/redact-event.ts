@@ -1,6 +1,6 @@
 /** Removes configured secrets and the arguments of hooks from a run's events before they are stored, so that no reader needs to know them. */
 import { toPublicArgv } from '../secrets/public-form.ts';
-import { redactDeep } from '../text/redact.ts';
+import { redactDeep } from '../secrets/redact.ts';
 import type { RunEvent } from './event.ts';
 import { isRichText } from '../text/rich-text.ts';
 

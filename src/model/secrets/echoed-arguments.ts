@@ -1,5 +1,5 @@
 /** Removes a command's arguments from its output, because programs repeat them in usage texts, traces and error messages. */
-import { createRedactor, type Redact } from '../text/redact.ts';
+import { createRedactor, type Redact } from './redact.ts';
 import { findShellProgram, isRecipeCall, toPublicArgv } from './public-form.ts';
 import { listShellWords } from './shell-words.ts';
 

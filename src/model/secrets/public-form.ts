@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { posixQuoteAll } from '../text/posix-quote.ts';
-import { secretPlaceholder } from '../text/redact.ts';
+import { secretPlaceholder } from './redact.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 
 const shownHashLength = 8;

@@ -1,6 +1,6 @@
 /** Parses times as users type them. A time without a zone is in the local time zone. */
-import { parseWeekday } from './days.ts';
-import { parseTimeOfDay } from './maintenance-window.ts';
+import { parseWeekday } from '../schedules/day-syntax.ts';
+import { parseTimeOfDay } from '../maintenance-windows/maintenance-window.ts';
 import { fromLocalTime, getLocalDay, toLocalDate } from './time-zone.ts';
 
 const dayMs = 86_400_000;

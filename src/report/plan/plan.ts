@@ -6,7 +6,7 @@ import { listRemovalsWithoutSuccessor } from '../../model/packages/library-renam
 import { countSecurityUpdates } from '../../model/packages/package-set.ts';
 import type { PackageChangeWithChangelog } from '../../model/plan/package-changes.ts';
 import { listAdditionalDisruptedGuests, listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
-import type { PlanDifference } from '../../model/plan/plan-facts.ts';
+import type { PlanDifference } from '../../model/plan/plan-digest.ts';
 import {
   isEmptyPlan,
   isSkippedAsUpToDate,
@@ -24,7 +24,7 @@ import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { describePossibleRestart } from '../../model/plan/possible-restarts.ts';
 import { formatCephDaemons } from '../../model/cluster/ceph.ts';
 import { listFastRebootRejectionReasons, listCanarySteps, listPlannedCephRestarts, fastRebootLabels } from '../../model/plan/step.ts';
-import { evacuationNeedsTargetNode, isShutdownMethod, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, isShutdownMethod, type EvacuationMethod } from '../../model/migration/evacuation-method.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { formatRoundedMinutes } from '../terminal/time-format.ts';
 import { estimateRunDurationMs } from '../estimates/estimates.ts';

@@ -1,6 +1,6 @@
 /** Wraps, indents and truncates plain text for a terminal of a given width. */
 import { separateDestructiveCommands, splitAdvice } from '../../model/text/advice-parts.ts';
-import { secretPlaceholder } from '../../model/text/redact.ts';
+import { secretPlaceholder } from '../../model/secrets/redact.ts';
 import { toSingleLineText, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getDisplayWidth, sliceToWidth } from './text-width.ts';
 import { fromTextParts, toTextParts, type RichText, type TextPart } from '../../model/text/rich-text.ts';

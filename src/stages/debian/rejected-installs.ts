@@ -16,7 +16,7 @@ import {
   type InstalledVersion,
   type RejectionBaseline,
 } from '../../model/packages/rejected-installs.ts';
-import { findProtectedProduct } from '../../model/packages/protected-packages.ts';
+import { findProtectedProduct } from '../../model/packages/never-downgraded.ts';
 import { getKernelSeriesPackage } from '../../model/packages/rejection.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
 import { formatRollbackCommand } from '../../model/run/rollback.ts';

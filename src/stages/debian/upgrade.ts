@@ -14,7 +14,7 @@ import { clearPackageCache } from '../../clients/apt/package-state.ts';
 import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
 import { optionalQuery, runQueries } from '../../clients/core/query.ts';
 import { upgradeUnitName } from '../../clients/linux/systemd/unit-names.ts';
-import { mayInstallOtherPackages } from '../../gates/admission/plan-revision.ts';
+import { mayInstallOtherPackages } from '../../gates/approval/plan-revision.ts';
 import { findReleaseUpgrades } from '../../gates/admission/release-upgrade.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import {

@@ -36,7 +36,7 @@ import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { describeKeptGuestBackup } from './backup/restore-advice.ts';
 import { readExistingBackups } from './backup/plan-backup.ts';
 import { findUnmetBackupRequirement, skipGuestsWithoutBackup } from './backup/required-backup.ts';
-import { chooseProtection } from './plan/protection.ts';
+import { chooseProtection } from './plan/snapshot-or-backup.ts';
 import { planFailedSnapshotCleanUp } from './snapshots/snapshot-steps.ts';
 import { getRecordedBaseline } from './health/recorded-baseline.ts';
 import {
@@ -58,7 +58,7 @@ import { findMachineRecord, type MachineRecord } from '../../model/records/machi
 import { deleteMachineDownloads } from './steps/apt-cache.ts';
 import { findDependentReservation, toReservedSkip } from '../../gates/run-control/reservations.ts';
 import { skipReservedMachines } from './selection/reserved-machines.ts';
-import { isRestartApproved } from '../../gates/admission/approval-coverage.ts';
+import { isRestartApproved } from '../../gates/approval/approval-coverage.ts';
 import { getPackageStepName } from '../../model/packages/package-manager.ts';
 import type { MachineStageName } from '../../model/plan/machine-steps.ts';
 import { packageManagerDrivers } from './package-managers/index.ts';

@@ -2,7 +2,7 @@
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { HostRegistry } from '../../engine/context/host-registry.ts';
 import type { NodePatchStage } from '../../engine/context/runtime.ts';
-import { runPreflightChecks } from './checks/preflight.ts';
+import { runPreflightChecks } from './preflight-checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';
 import { withStartedGuests } from './discovery/guests/live-guests.ts';
 import { readQuorumVotes } from './discovery/refresh.ts';
@@ -13,9 +13,9 @@ import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
 import { verifyGuestsAfterRun } from './rollout/guests/final-guest-check.ts';
 import { planRevertSteps, planRevertStepsAtPause } from './rollout/failures/revert-steps.ts';
 import { planAptRefreshSteps } from './rollout/waves.ts';
-import { applyAcceptances, type AcceptingCommand } from '../../gates/admission/acceptance.ts';
-import { hideFollowOnFindings } from './checks/follow-on-findings.ts';
-import { deferRebootBlockers } from './checks/rollback-checks.ts';
+import { applyAcceptances, type AcceptingCommand } from '../../gates/admission/acceptable-findings.ts';
+import { hideFollowOnFindings } from './preflight-checks/follow-on-findings.ts';
+import { deferRebootBlockers } from './preflight-checks/rollback-checks.ts';
 import { resolveRollback } from './rollback/resolve.ts';
 import { formatRollbackArguments, toRollbackRequest } from '../../model/run/rollback.ts';
 import { listLostGuests } from './rollout/guests/lost-guests.ts';
@@ -27,7 +27,7 @@ import { watchHeldConsumers } from './rollout/guests/consumer-watch.ts';
 import { recordHaActivity } from './rollout/guests/ha-activity.ts';
 import { findUnhealthyNode } from './steps/wait-for-checks.ts';
 import { pruneNodeDownloads } from './rollout/prune-downloads.ts';
-import { decideNodeLimits } from './checks/node-limits.ts';
+import { decideNodeLimits } from './preflight-checks/node-limits.ts';
 import { getRunSpec, type RunSpec } from '../../model/run/run-spec.ts';
 
 export const pveStage: NodePatchStage = {

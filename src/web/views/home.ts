@@ -3,7 +3,7 @@ import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { findUnfinishedDisplayedRun, type WebUiViewData } from '../page-data.ts';
 import { checkForUpdatesButton, renderButtons, type WebUiUser } from './buttons.ts';
 import { renderHeading } from './components.ts';
-import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
+import { emptyHomeSections, type HomePageSections } from './live-sections.ts';
 import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
 import { renderRecentRunResult } from './runs/last-run.ts';
 import { renderNextRunCard } from './next-run.ts';

@@ -13,7 +13,7 @@ import { countSecurityUpdates, type PackageSet } from '../../model/packages/pack
 import { describePauseWaitCondition } from '../../model/run/pause.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
-import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/migration/evacuation-method.ts';
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
@@ -24,7 +24,7 @@ import { findGuestOfMachinePlan } from '../auth/scope.ts';
 import { buildClusterMap, type MappedGuest } from '../cluster-map.ts';
 import { findUnfinishedDisplayedRun, type DisplayedPlan, type WebUiViewData } from '../page-data.ts';
 import { renderButtons, createCancelButton, type WebUiUser } from './buttons.ts';
-import { emptyHomeSections, type HomePageSections } from './home-sections.ts';
+import { emptyHomeSections, type HomePageSections } from './live-sections.ts';
 import { renderInventoryHeading, renderInventoryTiles, type DisplayedInventory } from './inventory/inventory-summary.ts';
 import { createApproveButton, createStartButton } from './plan/plan-buttons.ts';
 import { isRunActive } from './runs/run.ts';

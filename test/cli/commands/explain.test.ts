@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { getProblemExplanationsByCode } from '../../../src/cli/commands/explain.ts';
 import { Exit } from '../../../src/cli/errors/exit-codes.ts';
 import { pauseCodes } from '../../../src/model/run/pause.ts';
-import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { preflightChecks } from '../../../src/stages/pve/preflight-checks/preflight.ts';
 import { releaseCheckExplanations } from '../../../src/stages/pve/release-upgrade/explanations.ts';
 import { runFakeCli } from '../fake-environment.ts';
 

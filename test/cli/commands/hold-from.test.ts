@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findFirstUnheldMs, formatHoldFile, formatHoldPeriods, isHoldActive, parseHoldPeriods } from '../../../src/model/cluster/hold.ts';
+import {
+  findFirstUnheldMs,
+  formatHoldFile,
+  formatHoldPeriods,
+  isHoldActive,
+  parseHoldPeriods,
+} from '../../../src/model/holds/holds-and-freezes.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import { TimerSite, toMs } from '../timer-site.ts';
 

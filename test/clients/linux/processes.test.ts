@@ -5,7 +5,7 @@ import { packageNeedsReboot } from '../../../src/model/reboot-required/reboot-pa
 import { runningExecutablesQuery, replacedExecutableProcessesQuery, vmProcessesQuery } from '../../../src/clients/linux/processes.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { node, clusterState } from '../../builders/cluster.ts';
-import { runCheck } from '../../stages/pve/checks/check-table.ts';
+import { runCheck } from '../../stages/pve/preflight-checks/check-table.ts';
 import { assertUnparsable, parsed } from '../command-results.ts';
 
 const stale =

@@ -5,7 +5,7 @@ import { admitConfiguredHooks, admitNodeSteps, admitRevisedPlan, getAdmittedPlan
 import type { NodePlan, Plan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep, RestartCephStep, Step } from '../../../src/model/plan/step.ts';
 import { wholeRunSubject } from '../../../src/model/hooks/hook.ts';
-import { secretPlaceholder } from '../../../src/model/text/redact.ts';
+import { secretPlaceholder } from '../../../src/model/secrets/redact.ts';
 import { admitCephRestarts } from '../../../src/stages/pve/rollout/admit-turn.ts';
 import { buildNodeStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';
 import { EngineHarness } from '../harness.ts';

@@ -12,7 +12,7 @@ import {
   withdrawApprovals,
 } from '../../../src/engine/approval/approval.ts';
 import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
-import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
 import { createTimerService } from '../../builders/stored-approval.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { saveApproval } from '../../../src/engine/approval/approval.ts';
-import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-digest.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { planLayout, toStored } from '../../../src/model/stored-names.ts';
@@ -16,7 +16,7 @@ import type { StateStore } from '../../../src/ports/store.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { buildClusterPlan } from '../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, clusterState } from '../../builders/cluster.ts';
-import { kernelPending, buildThreeNodes } from '../../stages/pve/checks/check-table.ts';
+import { kernelPending, buildThreeNodes } from '../../stages/pve/preflight-checks/check-table.ts';
 
 /** Creates a state directory on a disk without latency. */
 function folder() {

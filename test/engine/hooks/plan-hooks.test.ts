@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { formatPlan } from '../../../src/report/plan/plan.ts';
 
 const file = new URL('../../scenarios/hooks-surround-the-run-nodes-and-guests/scenario.yaml', import.meta.url);

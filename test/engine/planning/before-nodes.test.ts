@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import type { MachinePlan, NodePlan } from '../../../src/model/plan/plan.ts';
 import type { MachineStep } from '../../../src/model/plan/step.ts';
-import type { EvacuationMethod } from '../../../src/model/guests/evacuation-method.ts';
+import type { EvacuationMethod } from '../../../src/model/migration/evacuation-method.ts';
 import {
   chooseEarlyGuestPatchMode,
   markGuestsToPatchBeforeNodes,

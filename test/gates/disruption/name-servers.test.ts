@@ -9,11 +9,11 @@ import {
   type OtherNameServer,
 } from '../../../src/gates/disruption/name-servers.ts';
 import type { ClusterState, HaRule } from '../../../src/model/cluster/cluster-state.ts';
-import type { GuestPolicy } from '../../../src/model/guests/evacuation-method.ts';
+import type { GuestPolicy } from '../../../src/model/migration/evacuation-method.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, guest, ha, service, volume } from '../../builders/cluster.ts';
-import { listTargetsBeforeHaMaintenance } from '../../../src/model/guests/ha-rules.ts';
+import { listTargetsBeforeHaMaintenance } from '../../../src/model/migration/ha-rules.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 
 type Server = Omit<OtherNameServer, 'address'>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RecoveryProblem } from '../../../src/gates/admission/acceptance.ts';
+import type { RecoveryProblem } from '../../../src/gates/admission/acceptable-findings.ts';
 import { findUnfinishedMaintenance, protectReturningGuests, type MaintainedNodeFacts } from '../../../src/gates/drain/undrain.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import type { PauseReason } from '../../../src/model/run/pause.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeNodeHealth } from '../../../src/gates/node-health/node-health.ts';
-import type { NodeHealthQuestion } from '../../../src/gates/node-health/question.ts';
+import type { NodeHealthQuestion } from '../../../src/gates/node-health/comparison.ts';
 import type { CephDaemon, PresentCephFacts } from '../../../src/model/cluster/ceph.ts';
 import type { NodeHealthMoment, NodeObservation, NodeReadings } from '../../../src/model/cluster/node-health.ts';
 import type { ZfsPoolFacts } from '../../../src/model/cluster/node.ts';

@@ -11,7 +11,7 @@ import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { HostFacts, NodeFacts } from '../../../src/model/cluster/node.ts';
 import type { KernelRecord } from '../../../src/model/kernels/update-trials.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
-import { runPreflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../src/stages/pve/preflight-checks/preflight.ts';
 import { clusterState, config, emptyPackageSet, node, standaloneNodeState, storage } from '../../builders/cluster.ts';
 
 const [old, current, later] = ['6.14.11-4-pve', '6.17.4-2-pve', '6.17.9-1-pve'];

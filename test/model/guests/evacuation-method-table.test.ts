@@ -12,7 +12,7 @@ import {
   isMethodUsableForRebalancing,
   isShutdownMethod,
   type EvacuationMethod,
-} from '../../../src/model/guests/evacuation-method.ts';
+} from '../../../src/model/migration/evacuation-method.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { clusterState, config, guest, ha, service, takenAtMs, volume } from '../../builders/cluster.ts';
 

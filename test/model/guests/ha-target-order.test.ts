@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listHaTargetNodes } from '../../../src/model/guests/ha-rules.ts';
+import { listHaTargetNodes } from '../../../src/model/migration/ha-rules.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { clusterState, guest, ha, service } from '../../builders/cluster.ts';
 

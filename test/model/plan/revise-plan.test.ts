@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listDisruptedGuests } from '../../../src/model/plan/disrupted-guests.ts';
-import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest, diffPlans } from '../../../src/model/plan/plan-digest.ts';
 import type { DisruptedGuest, GuestEvacuation, NodePlan } from '../../../src/model/plan/plan.ts';
 import { addDisruptedGuests, addHooks, replaceMachinePlans, replaceNodePlan } from '../../../src/model/plan/revise-plan.ts';
 import { buildMachineStep, buildPackageSet, buildTestMachinePlan, buildTestNodePlan, buildTestPlan } from '../../builders/plans.ts';

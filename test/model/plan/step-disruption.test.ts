@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { getStepHandler } from '../../../src/engine/waiting/step-limits.ts';
+import { getStepHandler } from '../../../src/engine/waiting/step-timeouts-and-attempts.ts';
 import { getStepDisruption, isDisruptiveStep, isGatedStep } from '../../../src/model/plan/step-disruption.ts';
 import type { Step } from '../../../src/model/plan/step.ts';
 import { patchRunStages } from '../../../src/stages/index.ts';

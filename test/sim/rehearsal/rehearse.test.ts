@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { runPreflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../src/stages/pve/preflight-checks/preflight.ts';
 import { serializeSeedAsScenario } from '../../seed-generators/runs.ts';
 import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
 import { runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal } from '../../../sim/rehearsal/rehearse.ts';

@@ -4,11 +4,11 @@ import { listChangedSettings } from '../../../src/config/format.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import { chooseEarlyGuestPatchMode } from '../../../src/engine/planning/before-nodes.ts';
 import { emptyPackageSet } from '../../../src/model/packages/package-set.ts';
-import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import { planMachinePatching, type MachinePlanInput } from '../../../src/stages/os-patching/plan/plan-machine.ts';
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders/cluster.ts';
-import { listUnapprovedWork } from '../../../src/gates/admission/approval-coverage.ts';
+import { listUnapprovedWork } from '../../../src/gates/approval/approval-coverage.ts';
 
 function planMachine(update: string, input: Partial<MachinePlanInput> = {}, name = 'wiki') {
   const machine = { title: name, name, settings: { snapshot: true, checks: [], update } };

@@ -6,7 +6,7 @@ import { saveApproval } from '../../../src/engine/approval/approval.ts';
 import { withKernelPolicy } from '../../../src/engine/approval/kernel-policy.ts';
 import { savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { RunTrigger, UnfinishedRun } from '../../../src/gates/admission/admission.ts';
-import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../src/model/plan/plan-digest.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import { buildUpcomingRunNotification } from '../../../src/notifications/upcoming-run-message.ts';
 import { runInlineScenario } from '../../engine/harness.ts';

@@ -12,7 +12,7 @@ import {
   listMachineAlerts,
   type AlertChanges,
   type AlertObservation,
-} from '../../../notifications/alerts.ts';
+} from '../../../notifications/news-and-reminders.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';

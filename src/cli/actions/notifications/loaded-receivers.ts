@@ -6,7 +6,7 @@ import type { ResolvedSecrets, SecretProblem } from '../../../config/secrets.ts'
 import type { CredentialsByConfigKey } from '../../../model/network/credentials.ts';
 import type { NotificationMessage } from '../../../model/notifications/message.ts';
 import type { DeliveryResult, NotificationReceiver } from '../../../model/notifications/receiver.ts';
-import { redactDeep, createRedactor } from '../../../model/text/redact.ts';
+import { redactDeep, createRedactor } from '../../../model/secrets/redact.ts';
 import {
   deliverNotification,
   probeNotificationReceiver,

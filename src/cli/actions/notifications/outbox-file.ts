@@ -5,7 +5,7 @@ import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { notificationKinds, notificationSeverities } from '../../../model/notifications/message.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { machineOutcomes, runOutcomes } from '../../../model/run/outcome.ts';
-import type { Redact } from '../../../model/text/redact.ts';
+import type { Redact } from '../../../model/secrets/redact.ts';
 import type { Outbox, OutboxEntry } from '../../../notifications/outbox.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { redactMessage } from './loaded-receivers.ts';

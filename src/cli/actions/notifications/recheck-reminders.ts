@@ -9,7 +9,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { defaultScheduleName, formatScheduleOption } from '../../../model/schedules/run-schedule.ts';
 import { getHoldUpAdvice } from '../../../model/schedules/schedule-status.ts';
 import { toAdviceSteps } from '../../../model/text/advice-steps.ts';
-import type { Alert } from '../../../notifications/alerts.ts';
+import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../../../report/terminal/time-format.ts';
 import { getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from '../plan-cluster.ts';

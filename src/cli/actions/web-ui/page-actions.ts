@@ -1,10 +1,10 @@
 /** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
-import { computePlanDigest } from '../../../model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../model/plan/plan-digest.ts';
 import { sanitizeRunReason } from '../../../model/run/audit.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
-import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../../model/cluster/hold.ts';
+import { formatHoldStatus, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../../model/holds/holds-and-freezes.ts';
 import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../../web/page-actions.ts';
 import { toScheduleFacts } from '../../../web/schedule-facts.ts';
 import { applyRunSchedule, findSchedule } from '../../../config/schedules.ts';

@@ -3,7 +3,7 @@
  * `/run`, where a later process finds it if proxroll is killed.
  */
 import { maxHookOutputBytes, type HookCall, type HookCompletion, type HookResult } from '../../../model/hooks/hook.ts';
-import { redactLikelySecrets, type Redact } from '../../../model/text/redact.ts';
+import { redactLikelySecrets, type Redact } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { commandTimeoutsMs, mutatingCommand, readOnlyCommand } from '../../core/command.ts';

@@ -11,7 +11,7 @@ import {
   commandTimeoutsMs,
   type HostShell,
 } from '../../core/command.ts';
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import {
   rawQuery,
   runQuery,

@@ -3,7 +3,7 @@
  * as `affinity` does, so it is reported and never dropped.
  */
 import type { HaRule } from '../../../model/cluster/cluster-state.ts';
-import { redactUrlQueries } from '../../../model/text/redact.ts';
+import { redactUrlQueries } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { splitAndSortList } from '../../core/lenient-json.ts';
 import { parsePveBoolean } from '../pve-boolean.ts';

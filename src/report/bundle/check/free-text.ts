@@ -1,5 +1,5 @@
 /** Removes notes, comments and credentials from a command's output. They go as a whole, because they may consist of public words or digits. */
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import { isPublicOutputWord } from './output-words.ts';
 
 /** Receives a private text, and returns its replacement. */

@@ -3,7 +3,7 @@ import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core
 import { tryQuery } from '../../../clients/core/query.ts';
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { chooseBackupStorage } from '../../../gates/backups/backups.ts';
+import { chooseBackupStorage } from '../../../gates/backups/recent-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';

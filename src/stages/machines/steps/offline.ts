@@ -10,7 +10,7 @@ import { createMachineStep, createPauseOnTimeoutHandler, type MachineStepHandler
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { isTransientError, StepNotAllowedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
-import { getStorageServerDriver } from '../server-drivers.ts';
+import { getStorageServerDriver } from '../server-usage.ts';
 import { pauseOnBusyStorageServerTimeout, formatStorageServerActivities, listStorageServerActivities } from './wait-until-idle.ts';
 import { readGuestsStoredOnMachine } from '../../os-patching/dependencies/dependencies.ts';
 import { cmd, joinText, rich } from '../../../model/text/rich-text.ts';

@@ -10,11 +10,11 @@ import { PauseError } from '../../../model/run/pause.ts';
 import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { defaultMaxPollMs, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import { defineMachineStep, refreshMachineConnectionTarget } from '../../os-patching/machine/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
-import { getStorageServerDriver, type StorageServerActivity } from '../server-drivers.ts';
+import { getStorageServerDriver, type StorageServerActivity } from '../server-usage.ts';
 import { rich } from '../../../model/text/rich-text.ts';
 
 const idleIntervalMs = 60_000;

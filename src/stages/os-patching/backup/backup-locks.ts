@@ -8,7 +8,7 @@ import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { confirmStepNotHalted } from '../../../engine/disruptions/step-permission.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';

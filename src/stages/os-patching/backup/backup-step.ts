@@ -14,7 +14,7 @@ import { listTurnSteps } from '../../../engine/turns/turn-progress.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import {
   StepNotStartedError,
   UnreadableStateError,
@@ -28,7 +28,7 @@ import {
   findRecentBackup,
   findUnusableBackupStorage,
   predictBackup,
-} from '../../../gates/backups/guest-backup.ts';
+} from '../../../gates/backups/backup-before-update.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -2,8 +2,8 @@
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
-import { findProtectionShortage } from '../../../gates/backups/guest-backup.ts';
-import { findCopyPileUp } from '../retention/surplus-copies.ts';
+import { findProtectionShortage } from '../../../gates/backups/backup-before-update.ts';
+import { findCopyPileUp } from '../retention/retention-policy.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -4,7 +4,7 @@
  */
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { listVolumesLeftOut } from '../../../gates/backups/guest-backup.ts';
+import { listVolumesLeftOut } from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Plan } from '../../../model/plan/plan.ts';
 import { changesSoftware, findPlannedBackup, takesSnapshot } from '../../../model/plan/protection.ts';

@@ -10,7 +10,7 @@ import {
   findUnusableBackupStorage,
   hasAmpleBackupSpace,
   predictBackup,
-} from '../../../gates/backups/guest-backup.ts';
+} from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -1,7 +1,7 @@
 /** Skips the guests that lack the recent backup that `backups.newest` requires, unless the run is going to make it. */
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
 import type { Config } from '../../../config/schema.ts';
-import { createBackupChecker, formatBackupAdvice } from '../../../gates/backups/backups.ts';
+import { createBackupChecker, formatBackupAdvice } from '../../../gates/backups/recent-backup.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { SkippedMachine, SkipReason } from '../../../model/plan/plan.ts';
 import { formatDuration } from '../../../model/text/format.ts';

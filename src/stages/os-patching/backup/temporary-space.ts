@@ -3,7 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { diskSpaceQuery } from '../../../clients/linux/host.ts';
 import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-config.ts';
-import { sumBackedUpBytes } from '../../../gates/backups/guest-backup.ts';
+import { sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';

@@ -11,7 +11,7 @@ import { assertValidRunId } from '../../../clients/linux/systemd/unit-names.ts';
 import type { WithheldVersion } from '../../../model/packages/package-set.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { posixQuoteAll } from '../../../model/text/posix-quote.ts';
-import { redactLikelySecrets, type Redact } from '../../../model/text/redact.ts';
+import { redactLikelySecrets, type Redact } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 

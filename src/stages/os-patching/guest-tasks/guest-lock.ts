@@ -9,7 +9,7 @@ import { wasCommandRefusedByLock } from '../../../clients/proxmox/guests/qm-pct.
 import { ignoringControlRequests, ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { MachineStepHandler, StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';

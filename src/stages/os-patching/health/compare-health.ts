@@ -1,6 +1,6 @@
 /** Compares one observation of a machine with its baseline. Verification, the check after a rollback and the refresh all begin here. */
 import { isPortStillOpen } from '../../../gates/machine-health/ports.ts';
-import type { WatchSample } from '../../../gates/machine-health/steadiness.ts';
+import type { WatchSample } from '../../../gates/machine-health/crash-loops.ts';
 import {
   describeFailedUnit,
   describeFinding,
@@ -8,7 +8,7 @@ import {
   judgeWorkloads,
   type JudgedWorkload,
   type WorkloadFinding,
-} from '../../../gates/machine-health/workloads.ts';
+} from '../../../gates/machine-health/services-and-containers.ts';
 import { formatWorkload, isRunning } from '../../../model/health/workload.ts';
 import type { MachineObservation } from './observe-machine.ts';
 import { buildAutostartKey, listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';

@@ -13,7 +13,7 @@ import { failedUnitsQuery, hasBootedQuery } from '../../../clients/linux/systemd
 import { readWorkloads, workloadQueries } from '../../../engine/health/read-workloads.ts';
 import { findResolvedName, getLookupQueries, type LookupResult } from '../../../engine/health/system-health.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
-import { getBaselineCondition, isPermanent } from '../../../gates/machine-health/workloads.ts';
+import { getBaselineCondition, isPermanent } from '../../../gates/machine-health/services-and-containers.ts';
 import { isRunning, serializeWorkload, type Workload, type WorkloadReading } from '../../../model/health/workload.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';

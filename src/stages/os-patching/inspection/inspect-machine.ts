@@ -44,7 +44,7 @@ import { selectSecurityUpdates, type PackageSet } from '../../../model/packages/
 import { findUnexpectedPackageRemovals } from '../../../model/packages/allowed-removals.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../../model/cluster/node.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
-import { isRestartOnlyForFixes, listRestartReasons } from '../../../model/restart-need.ts';
+import { isRestartOnlyForFixes, listRestartReasons } from '../../../model/reboot-required/restart-need.ts';
 import { restartsGuestsForFixes } from '../../../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackPendingUpdates } from '../../../engine/cves/unused-fixes.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';

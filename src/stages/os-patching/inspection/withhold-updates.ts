@@ -2,7 +2,7 @@
  * Keeps from a guest or another machine what is rejected for it, what has broken others, and what only a broken repository offers.
  *
  * These pins are decided while planning, and each kind has its own end:
- * - A part of a set that was rolled back waits until it passes a retry or has a new version (`model/packages/failed-sets.ts`).
+ * - A part of a set that was rolled back waits until it passes a retry or has a new version (`model/packages/rejection-expiry.ts`).
  * - A version that has broken several machines waits until their damage or their rejections end (`gates/run-control/failure-limit.ts`).
  * - What only a broken repository offers waits until a refresh succeeds.
  */
@@ -29,7 +29,7 @@ import {
   omitSetsWithCulprit,
   updateCommandName,
   wasLeftInstalled,
-} from '../../../model/packages/failed-sets.ts';
+} from '../../../model/packages/rejection-expiry.ts';
 import {
   stripArchitecture,
   type PackageChange,

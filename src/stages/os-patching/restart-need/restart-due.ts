@@ -6,7 +6,12 @@ import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import { restartsGuestsForFixes } from '../../../config/fix-restarts.ts';
 import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
-import { isRestartOnlyForFixes, listRestartReasons, selectInstalledFixes, type RestartNeed } from '../../../model/restart-need.ts';
+import {
+  isRestartOnlyForFixes,
+  listRestartReasons,
+  selectInstalledFixes,
+  type RestartNeed,
+} from '../../../model/reboot-required/restart-need.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';

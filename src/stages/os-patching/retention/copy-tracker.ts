@@ -5,7 +5,7 @@ import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
-import { listSurplusCopies } from './surplus-copies.ts';
+import { listSurplusCopies } from './retention-policy.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../../model/records/guest-copy.ts';

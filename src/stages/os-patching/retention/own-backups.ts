@@ -3,7 +3,7 @@ import { runCommandOrThrow, type HostShell } from '../../../clients/core/command
 import { runQuery } from '../../../clients/core/query.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { catchTransientError } from '../../../engine/errors/transient-errors.ts';
-import { createGuestCreationLookup } from '../../../gates/backups/backups.ts';
+import { createGuestCreationLookup } from '../../../gates/backups/recent-backup.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { GuestCopy } from '../../../model/records/guest-copy.ts';

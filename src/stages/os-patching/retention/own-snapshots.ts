@@ -3,7 +3,7 @@ import type { HostShell } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestOperationUnitName } from '../../../clients/linux/systemd/unit-names.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';

@@ -1,9 +1,9 @@
-/** Rejects what has broken a guest, for that guest, so that later runs do not repeat it. `failed-sets.ts` decides how that ends. */
+/** Rejects what has broken a guest, for that guest, so that later runs do not repeat it. `rejection-expiry.ts` decides how that ends. */
 import { addFailedSet, RejectionListError } from '../../../clients/proxmox/cluster/rejections.ts';
 import { findFailedPackage, findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../../../engine/turns/turn-updates.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
-import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../../model/packages/failed-sets.ts';
+import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../../model/packages/rejection-expiry.ts';
 import { stripArchitecture } from '../../../model/packages/package-set.ts';
 import { isValidRejectedPackage, type Rejection } from '../../../model/packages/rejection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

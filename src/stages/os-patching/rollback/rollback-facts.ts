@@ -6,7 +6,7 @@ import {
   maxAutoRollbackSnapshotAgeMs,
   type RollbackDecision,
   type RollbackRefusal,
-} from '../../../gates/rollback/rollback.ts';
+} from '../../../gates/rollback/automatic-guest-rollback.ts';
 import { formatDuration, formatUtcMinute } from '../../../model/text/format.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';

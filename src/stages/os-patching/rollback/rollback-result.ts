@@ -2,7 +2,7 @@
 import { isRolledBackToSnapshot, isStepOfKind } from '../../../engine/turns/turn-progress.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
-import { isDamageUnchanged } from '../../../gates/rollback/rollback.ts';
+import { isDamageUnchanged } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { PauseCode } from '../../../model/run/pause.ts';
 import { getVerificationProgress } from '../verdict/progress.ts';

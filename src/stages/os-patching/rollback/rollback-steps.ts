@@ -3,7 +3,7 @@
  * failure.
  */
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
-import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback/rollback.ts';
+import { isGuestFailureCausedByUpgrade } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getStepKindWithoutStage, type MachineStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';

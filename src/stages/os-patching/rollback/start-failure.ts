@@ -1,7 +1,7 @@
 /** Determines why a guest does not start after its upgrade, because a rollback helps only if the cause is inside the guest. */
 import { isStartFailureCausedByHost } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { readClusterResources } from '../../../clients/proxmox/cluster/resource-files.ts';
-import { isStartFailureCausedByUpgrade } from '../../../gates/rollback/rollback.ts';
+import { isStartFailureCausedByUpgrade } from '../../../gates/rollback/automatic-guest-rollback.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

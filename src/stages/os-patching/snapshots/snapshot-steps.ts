@@ -29,7 +29,7 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
-import { findCopyPileUp } from '../retention/surplus-copies.ts';
+import { findCopyPileUp } from '../retention/retention-policy.ts';
 import { describeCopy } from '../../../model/records/guest-copy.ts';
 import { CopyTracker } from '../retention/copy-tracker.ts';
 import { identifySnapshots } from '../retention/own-snapshots.ts';

@@ -5,8 +5,8 @@ import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import type { Config } from '../../../config/schema.ts';
 import { getGuestCommandTarget } from '../../../engine/context/guest-host.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { chooseBackupStorage } from '../../../gates/backups/backups.ts';
-import { pluginsWithSnapshots } from '../../../gates/backups/guest-backup.ts';
+import { chooseBackupStorage } from '../../../gates/backups/recent-backup.ts';
+import { pluginsWithSnapshots } from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import { resolveGuestSetting } from '../../../model/guests/selected-setting.ts';
@@ -16,7 +16,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { snapshotSupportQuery } from '../clients/guest-snapshots.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
-import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';
+import { isVolumeInSnapshots } from '../../../model/migration/local-disks.ts';
 
 /** If Proxmox VE gives no answer, the snapshot is tried. A guest whose snapshot fails is not patched either. */
 export async function findSnapshotObstacle(

@@ -1,5 +1,5 @@
 /** Checks the updates of a machine whose turn continues after a pause, before anything is shut down or a snapshot is taken for it. */
-import { mayInstallOtherPackages } from '../../../gates/admission/plan-revision.ts';
+import { mayInstallOtherPackages } from '../../../gates/approval/plan-revision.ts';
 import { isPackageSubset, revisePackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';
 import { replacePackageSet } from '../../../model/plan/revise-plan.ts';

@@ -10,7 +10,7 @@ import { revertTemporaryChanges } from '../../../engine/steps/revert-changes.ts'
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { StepNotStartedError } from '../../../engine/errors/transient-errors.ts';
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';

@@ -25,7 +25,7 @@ import type { PowerGoal } from '../../pve/guest-decisions/power.ts';
 import { readGuestUptimeS } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
 import { retryAfterLockRefusal, waitForGuestLockInProbe } from '../guest-tasks/guest-lock.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { assertHaHasNotGivenUp } from '../rollback/ha-steps.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';

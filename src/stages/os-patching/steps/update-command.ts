@@ -8,7 +8,7 @@ import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } fro
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
-import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/machine-health/update-command.ts';
+import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/machine-health/update-command-result.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/packages/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -18,7 +18,7 @@ import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { createShellCodeMask } from '../../../model/secrets/echoed-arguments.ts';
 import { describeUrl, isShortened } from '../../../model/secrets/public-form.ts';
-import { secretPlaceholder, type Redact } from '../../../model/text/redact.ts';
+import { secretPlaceholder, type Redact } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
 import { readWithheldVersions } from '../../debian/pending-packages.ts';

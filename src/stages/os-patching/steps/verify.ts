@@ -18,7 +18,7 @@ import { getRecordedLists, type MachineHealthBaseline } from '../health/recorded
 import { listHealthProblems } from '../health/compare-health.ts';
 import { warnOfEarlierDamage } from '../health/earlier-damage.ts';
 import { observeStartup } from '../health/observe-machine.ts';
-import { stableForMs } from '../verdict/settling.ts';
+import { stableForMs } from '../verdict/startup-grace-period.ts';
 import { advanceVerdict, maxOvertimeMs, type HealthVerdict } from '../verdict/verdict.ts';
 import { mayOfferSameService } from '../../../gates/machine-health/ports.ts';
 import { readGuestPoolFault, readPoolFaultOfStep } from '../storage/host-fault.ts';
@@ -27,7 +27,7 @@ import { findDoubt } from '../../../engine/turns/remaining-work.ts';
 import { formatDoubtAdvice } from '../../../model/records/open-problems.ts';
 import { getVerificationProgress } from '../verdict/progress.ts';
 import { waitForGuestLockInProbe } from '../guest-tasks/guest-lock.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { isLastChanceForRollback } from '../rollback/rollback-facts.ts';
 import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';

@@ -8,7 +8,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { describeEarlierOverflow, findPoolFault, minPoolFreeBytes, type PoolFault } from '../../../gates/storage/pool-fault.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestDiskStorages } from '../../../model/storage/mounts.ts';
-import { indexStoragesByNode } from '../../../model/guests/disks.ts';
+import { indexStoragesByNode } from '../../../model/migration/local-disks.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../../model/query-result.ts';

@@ -9,7 +9,7 @@ import type { PoolCondition, PoolState } from '../../../gates/storage/pool-fault
 import { allocatesOnWrite } from '../../../gates/storage/pool-space.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { ThinPoolLimits, ThinPoolUsage } from '../../../model/storage/thin-pool.ts';
-import { isVolumeInSnapshots } from '../../../model/guests/disks.ts';
+import { isVolumeInSnapshots } from '../../../model/migration/local-disks.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { Shell } from '../../../ports/shell.ts';

@@ -10,12 +10,17 @@ import {
   recordSamples,
   steadyAfterCrashesMs,
   type CrashHistories,
-} from '../../../gates/machine-health/steadiness.ts';
-import { describeFailedUnit, describeFinding, getBaselineCondition, type JudgedWorkload } from '../../../gates/machine-health/workloads.ts';
+} from '../../../gates/machine-health/crash-loops.ts';
+import {
+  describeFailedUnit,
+  describeFinding,
+  getBaselineCondition,
+  type JudgedWorkload,
+} from '../../../gates/machine-health/services-and-containers.ts';
 import { formatWorkload, isRunning, minLoopCrashes } from '../../../model/health/workload.ts';
 import type { Startup } from '../clients/startup.ts';
 import { listHealthProblems, type HealthComparison } from '../health/compare-health.ts';
-import { advanceSettling, type Settling } from './settling.ts';
+import { advanceSettling, type Settling } from './startup-grace-period.ts';
 
 export interface HealthPoll {
   /** The time since the verification began. */

@@ -17,7 +17,7 @@ import {
 } from '../../../clients/core/query.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { z } from 'zod';
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import { jsonQuery } from '../../../clients/core/lenient-json.ts';
 
 /**

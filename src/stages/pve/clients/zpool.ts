@@ -1,6 +1,6 @@
 /** Reads the health of a node's ZFS pools. */
 import type { ZfsHealth, ZfsPoolFacts } from '../../../model/cluster/node.ts';
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import type { CommandResult } from '../../../ports/shell.ts';
 import { nonEmptyLines, rawQuery, createUnparsableOutputError, type Query } from '../../../clients/core/query.ts';

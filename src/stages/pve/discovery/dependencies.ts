@@ -15,10 +15,10 @@ import { isClusterRouter, listNodeConnectionsThroughGuest, listNodesRoutedToQdev
 import { listStoragesPossiblyServed } from '../../../gates/storage/unidentified-storages.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { formatGuestTitle, getHaServiceId, isKnownToBeRunning, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { getHaFailbackNode } from '../../../model/guests/ha-rules.ts';
+import { getHaFailbackNode } from '../../../model/migration/ha-rules.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult, unknownValue } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { evacuationRestartsGuest, chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
 import {

@@ -5,15 +5,15 @@
  */
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
-import type { EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import type { EvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { findReleaseObstacles } from '../../../model/guests/release-obstacles.ts';
+import { findReleaseObstacles } from '../../../model/migration/release-obstacles.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { identifyGuest, recordChange, rememberGuest, startOperation, type GuestAction, type GuestDecision } from './actions.ts';
 import { chooseDrainTarget } from './drain/drain-target.ts';
 import { deriveGuestState, findGuestChange, getOfflineMovePhase, listVmidsWithUnfinishedMove } from './guest-state.ts';
 import { getAttempts, isUp, type FailedAttempt, type Situation } from './situation.ts';
-import { findVersionObstacles } from '../../../model/guests/version-obstacles.ts';
+import { findVersionObstacles } from '../../../model/migration/version-obstacles.ts';
 
 /**
  * Returns the operation with which an evacuation method begins.

@@ -6,9 +6,9 @@ import {
   type GuestStatusOnNode,
 } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { listMovesOfGuest, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
-import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
+import { getBytesToCopyByStorage } from '../../../model/migration/disk-capacity.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';

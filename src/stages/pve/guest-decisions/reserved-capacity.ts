@@ -1,11 +1,11 @@
 /** Calculates the memory and storage that active and planned moves will use on their target nodes. */
 import { listActiveGuestMoves, type GuestMove, type RunState } from '../../../engine/journal/run-state.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
+import { getBytesToCopyByStorage } from '../../../model/migration/disk-capacity.ts';
 import { getHaServiceId, getRequiredMemoryBytes, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { PlannedGuestMigration } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { listMigrationTargets } from '../placement/targets.ts';
+import { listMigrationTargets } from '../placement/eligible-targets.ts';
 import type { Situation } from './situation.ts';
 
 /** Reserved bytes, keyed by node name for memory and by `NODE/STORAGE` for disk space. */

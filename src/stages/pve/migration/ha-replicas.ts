@@ -3,13 +3,13 @@
  * keeps from moving, and after a failed move it may copy a guest's disks to any node.
  */
 import type { RunContext } from '../../../engine/context/run-context.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { StepNotAllowedError } from '../../../engine/errors/transient-errors.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { isGuestReplicated } from '../../../model/guests/disks.ts';
-import { chooseEvacuationMethod, getGuestPolicy } from '../../../model/guests/evacuation-method.ts';
+import { isGuestReplicated } from '../../../model/migration/local-disks.ts';
+import { chooseEvacuationMethod, getGuestPolicy } from '../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
-import { movesToReplicaFirst } from '../../../model/guests/ha-rules.ts';
+import { movesToReplicaFirst } from '../../../model/migration/ha-rules.ts';
 import type { EnableHaMaintenanceStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';

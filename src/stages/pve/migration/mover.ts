@@ -4,7 +4,7 @@ import { ProcessStoppedError } from '../../../engine/requests/control-requests.t
 import type { PerRunState } from '../../../engine/context/per-run-state.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-limits.ts';
+import { getStepHandler, getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import {
   createStuckWarning,

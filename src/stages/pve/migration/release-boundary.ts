@@ -10,7 +10,7 @@ import {
   mayHaFailbackBeForbidden,
   type HaFailback,
   type NodeInMaintenance,
-} from '../../../model/guests/release-obstacles.ts';
+} from '../../../model/migration/release-obstacles.ts';
 import { getMajorVersion } from '../../../model/packages/version.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';

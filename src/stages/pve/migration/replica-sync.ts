@@ -6,10 +6,10 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { betweenMachines } from '../../../engine/requests/control-requests.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
-import { isReplicaStale } from '../../../model/guests/disks.ts';
-import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { isReplicaStale } from '../../../model/migration/local-disks.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { PauseError } from '../../../model/run/pause.ts';

@@ -5,7 +5,7 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { ProcessStoppedError } from '../../../engine/requests/control-requests.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { waitUntil, type PollResult, type Wait } from '../../../engine/waiting/wait.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';

@@ -1,9 +1,9 @@
 /** Predicts whether the HA manager, which picks its own targets, could move a guest to a node with `receive_guests: false`. */
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { listHaDrainTargets } from '../../../model/guests/ha-rules.ts';
-import type { PlacementConfig } from './targets.ts';
+import { listHaDrainTargets } from '../../../model/migration/ha-rules.ts';
+import type { PlacementConfig } from './eligible-targets.ts';
 import { listNodesWithout } from '../../../config/node-settings.ts';
 
 /**

@@ -10,10 +10,10 @@ import {
   findReplicaObstacles,
   listUnreplicatedDisks,
   type DiskMigrationLimits,
-} from '../../../model/guests/disks.ts';
+} from '../../../model/migration/local-disks.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
-import { listHaDrainTargets } from '../../../model/guests/ha-rules.ts';
-import type { GuestPolicy } from '../../../model/guests/evacuation-method.ts';
+import { listHaDrainTargets } from '../../../model/migration/ha-rules.ts';
+import type { GuestPolicy } from '../../../model/migration/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 
 export interface HaDiskCopies {

@@ -5,25 +5,25 @@ import {
   evacuationNeedsTargetNode,
   chooseEvacuationMethod,
   type EvacuationMethod,
-} from '../../../model/guests/evacuation-method.ts';
+} from '../../../model/migration/evacuation-method.ts';
 import { getRequiredMemoryBytes, getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { hasHaFailback, getHaNodePriorities, listHaServicesOnNode, listSeparatedServices } from '../../../model/guests/ha-rules.ts';
+import { hasHaFailback, getHaNodePriorities, listHaServicesOnNode, listSeparatedServices } from '../../../model/migration/ha-rules.ts';
 import {
   createCompatibilityCheck,
   findReasonsGuestCannotMove,
   findTargetNodeObstacles,
-} from '../../../model/guests/migration-obstacles.ts';
-import { isOnNewerRelease, listHaTargetsOnWrongRelease } from '../../../model/guests/release-obstacles.ts';
+} from '../../../model/migration/migration-obstacles.ts';
+import { isOnNewerRelease, listHaTargetsOnWrongRelease } from '../../../model/migration/release-obstacles.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isBasicHaScheduler, isDynamicHaScheduler } from './ha-scheduler-kind.ts';
 import type { PlacementGuest, PlacementProblem, PlacementAffinityRule } from './solver/problem.ts';
 import { solvePlacement, type PlacementSolution } from './solver/solve.ts';
 import { listForbiddenHaTargets } from './forbidden-ha-targets.ts';
-import { getMemoryCapacity, getMigrationOptions } from './targets.ts';
+import { getMemoryCapacity, getMigrationOptions } from './eligible-targets.ts';
 import { getNodeSettings, listNodesWithout } from '../../../config/node-settings.ts';
 import { hasMixedNodeVersions, lacksUidSupport, supportsUids, withPendingPackages } from '../../../model/cluster/node-versions.ts';
-import { listSuitableHaTargets } from '../../../model/guests/ha-version-targets.ts';
-import { isOneWayTarget } from '../../../model/guests/version-obstacles.ts';
+import { listSuitableHaTargets } from '../../../model/migration/ha-version-targets.ts';
+import { isOneWayTarget } from '../../../model/migration/version-obstacles.ts';
 import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
 import { findManualNode } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

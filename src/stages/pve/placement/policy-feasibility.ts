@@ -1,9 +1,9 @@
 /** Tests whether a different policy would get a guest off its node, ignoring memory, so that findings only suggest policies that work. */
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from './ha-disk-copies.ts';
-import { findMigrationObstacles, getMigrationOptions, type PlacementConfig } from './targets.ts';
+import { findMigrationObstacles, getMigrationOptions, type PlacementConfig } from './eligible-targets.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 
 type FeasibilityConfig = Pick<PlacementConfig, 'limits' | 'nodes'>;
 

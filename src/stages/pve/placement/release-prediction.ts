@@ -4,7 +4,7 @@ import type { ClusterState, HaFacts } from '../../../model/cluster/cluster-state
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { getPveRelease } from '../../../model/cluster/pve-release.ts';
 import { getHaServiceId, getRequiredMemoryBytes, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
+import { hasHaFailback } from '../../../model/migration/ha-rules.ts';
 import { knownValue, mapQueryResult, valueOrDefault } from '../../../model/query-result.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 

@@ -5,7 +5,7 @@
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getPveRelease, isAwaitingReleaseReboot } from '../../../model/cluster/pve-release.ts';
-import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
@@ -16,7 +16,7 @@ import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { describeHaReleaseRisk } from './ha-release-risk.ts';
 import { searchGuestMoves, type GuestMoveSearchResult } from './move-search.ts';
 import { predictStateAfterUpgrade } from './release-prediction.ts';
-import { placeGuests } from './targets.ts';
+import { placeGuests } from './eligible-targets.ts';
 
 export interface ReleaseSequence {
   /** The nodes whose upgrade is not finished. A node that is drained, or upgraded but not rebooted, comes first. */

@@ -14,7 +14,7 @@ import type { RestartCephStep } from '../../../model/plan/step.ts';
 import { getCephUnitName } from '../clients/ceph/units.ts';
 import { findPresentCeph } from '../discovery/nodes/node-selectors.ts';
 import { isNodeNeverRebooted } from '../../../config/node-settings.ts';
-import { describeRebootNever } from './reboot-decision.ts';
+import { describeRebootNever } from './reboot/reboot-decision.ts';
 
 /** Outdated daemons of one node that the run does not restart, all for the same reason. */
 export interface SkippedCephRestart {

@@ -1,13 +1,13 @@
 /** Decides which guests leave a node before its upgrade, and explains a drain without a reboot. */
 import type { Config } from '../../../config/schema.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
-import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/node-rollback.ts';
 import { isHaMaintenanceRequested, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { listGuestDisruptingUpgrades, listHaRestartingUpgrades, type DrainScope } from '../../../model/plan/drain-scope.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { rebootsNodeForFixes } from '../../../config/fix-restarts.ts';
 import { getHostFacts, isHaInUse } from '../discovery/nodes/node-selectors.ts';
-import { isRebootCertain } from './required-reboot.ts';
+import { isRebootCertain } from './reboot/required-reboot.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 

@@ -4,9 +4,9 @@
  */
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
-import { createCompatibilityCheck } from '../../../model/guests/migration-obstacles.ts';
+import { createCompatibilityCheck } from '../../../model/migration/migration-obstacles.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
-import { getMigrationOptions } from '../placement/targets.ts';
+import { getMigrationOptions } from '../placement/eligible-targets.ts';
 import { searchGuestMoves, type GuestMoveSearchResult } from '../placement/move-search.ts';
 import { simulateGreedyMoves, findFailoverMemoryShortages } from '../placement/solver/bounds.ts';
 import type { PlacementMove } from '../placement/solver/problem.ts';

@@ -2,14 +2,14 @@
  * Decides when guests with a shutdown policy are stopped. To minimise their downtime, they stop just before the reboot. They stop before
  * the upgrade only if one of its packages would cut their network.
  */
-import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/node-rollback.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage/storage-outage.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, type PackageSet } from '../../../model/packages/package-set.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
-import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/nodes/node-selectors.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';

@@ -2,9 +2,9 @@
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getPveRelease } from '../../../model/cluster/pve-release.ts';
-import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
-import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
+import { hasHaFailback } from '../../../model/migration/ha-rules.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';

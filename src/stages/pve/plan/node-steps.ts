@@ -1,5 +1,5 @@
 /** Plans the steps for patching one node, both before and after its upgrade, and the steps to repeat when a paused run resumes. */
-import { isRepairedOutsideCluster } from '../../../gates/rollback/repair.ts';
+import { isRepairedOutsideCluster } from '../../../gates/rollback/node-rollback.ts';
 import { listGuestsToStopForStorageOutage } from '../../../gates/storage/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { hasNooutOnNode } from '../../../model/cluster/ceph.ts';
@@ -15,9 +15,9 @@ import {
   type NodeStepKind,
   type Step,
 } from '../../../model/plan/step.ts';
-import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { chooseRebootMethod } from './reboot-method.ts';
-import { predictKernelTrialBoot } from './kernel-trial.ts';
+import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
+import { chooseRebootMethod } from './reboot/reboot-method.ts';
+import { predictKernelTrialBoot } from './reboot/kernel-trial.ts';
 import { describeDrainReason } from './drain-reasons.ts';
 import {
   getHostFacts,

@@ -20,14 +20,14 @@ import {
   evacuationRestartsGuest,
   chooseEvacuationMethod,
   getGuestPolicy,
-} from '../../../model/guests/evacuation-method.ts';
+} from '../../../model/migration/evacuation-method.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { describeSkippedCephRestart, formatManualCephRestart, planCephRestarts, predictOutdatedCephDaemons } from './ceph-restarts.ts';
 import { chooseDrainScope, describeDrainWithoutReboot, describeMaintenanceWithoutMoves } from './drain-reasons.ts';
 import { addGuestMovesToPlans } from './guest-moves.ts';
 import { describeFileServerRestart } from './file-server-restarts.ts';
 import { findNodeSkipReason, fixAndRecheck } from './skipped-nodes.ts';
-import { describeUnusedFixes } from './reboot-reasons.ts';
+import { describeUnusedFixes } from './reboot/reboot-reasons.ts';
 import { buildNodeHealthBaseline, getHostFacts, listActiveGuests } from '../discovery/nodes/node-selectors.ts';
 import {
   planStepsAfterManualMaintenance,
@@ -42,14 +42,14 @@ import {
   listPlannedRebootReasons,
   findRebootRemedy,
   findRebootingSchedule,
-} from './reboot-decision.ts';
+} from './reboot/reboot-decision.ts';
 import { describeHaFailback } from './ha-failback.ts';
 import { describeStaleReplicas } from './stale-replicas.ts';
 import { listPackageNotes } from '../../../model/packages/rejection-text.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { describeKernelPin, findOutdatedKernelPin, formatUnpinAdvice } from '../../../model/kernels/kernel-pin.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
-import { withPlannedKernelPins } from './kernel-pin.ts';
+import { withPlannedKernelPins } from './reboot/kernel-pin.ts';
 import { describeGuestsNeedingRestart } from './rollback-steps.ts';
 import { addCanarySteps, chooseCanaryOnlyNodes, putCanaryNodesFirst } from './canaries.ts';
 import { getNodeSettingKey } from '../../../config/node-settings.ts';

@@ -6,7 +6,7 @@ import { buildNodeStepId, formatRejectedVersions, type Step } from '../../../mod
 import { formatRollbackTarget } from '../../../model/run/rollback.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
-import { predictKernelReplacingPin } from './kernel-pin.ts';
+import { predictKernelReplacingPin } from './reboot/kernel-pin.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 

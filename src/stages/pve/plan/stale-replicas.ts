@@ -1,8 +1,8 @@
 /** Announces in the plan which replicas the run syncs before their guests migrate. */
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { isReplicaStale } from '../../../model/guests/disks.ts';
-import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/guests/evacuation-method.ts';
+import { isReplicaStale } from '../../../model/migration/local-disks.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type ReplicaFacts } from '../../../model/guests/guest.ts';
 import { formatShortList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';

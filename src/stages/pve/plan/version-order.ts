@@ -7,12 +7,12 @@
 import type { Config } from '../../../config/schema.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
-import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
-import { createCompatibilityCheck } from '../../../model/guests/migration-obstacles.ts';
+import { evacuationNeedsTargetNode, chooseEvacuationMethod } from '../../../model/migration/evacuation-method.ts';
+import { createCompatibilityCheck } from '../../../model/migration/migration-obstacles.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { listActiveGuests } from '../discovery/nodes/node-selectors.ts';
-import { getMigrationOptions } from '../placement/targets.ts';
+import { getMigrationOptions } from '../placement/eligible-targets.ts';
 import { planCanarySteps } from './canaries.ts';
 import { rich } from '../../../model/text/rich-text.ts';
 

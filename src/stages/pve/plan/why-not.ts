@@ -2,7 +2,7 @@
 import type { Config } from '../../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { formatGuestTitle, mayGuestBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
+import { findMigrationObstacles, getMigrationOptions } from '../placement/eligible-targets.ts';
 import { type NodePlan, type Plan } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
@@ -10,7 +10,7 @@ import {
   getGuestPolicy,
   evacuationNeedsTargetNode,
   chooseEvacuationMethod,
-} from '../../../model/guests/evacuation-method.ts';
+} from '../../../model/migration/evacuation-method.ts';
 import { formatBytes, gib } from '../../../model/text/format.ts';
 import type { PlacementProblem } from '../placement/solver/problem.ts';
 import { solvePlacement } from '../placement/solver/solve.ts';

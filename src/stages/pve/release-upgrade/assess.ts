@@ -1,6 +1,6 @@
 /** Decides whether the cluster is ready for the release upgrade, and lists the remaining nodes with their commands. */
 import type { Config } from '../../../config/schema.ts';
-import { getAcceptanceId } from '../../../gates/admission/acceptance.ts';
+import { getAcceptanceId } from '../../../gates/admission/acceptable-findings.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';

@@ -3,7 +3,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { knownValue } from '../../../model/query-result.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
-import { runPreflightChecks, type CheckName, type PreflightScope } from '../checks/preflight.ts';
+import { runPreflightChecks, type CheckName, type PreflightScope } from '../preflight-checks/preflight.ts';
 import type { NodeReleaseFacts } from './inspect-node.ts';
 import { isBeforeUpgrade } from './phase.ts';
 import { withNodeSettings } from '../../../config/node-settings.ts';

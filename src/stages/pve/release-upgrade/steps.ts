@@ -3,7 +3,7 @@ import { aptUpdateArgv, aptUpgradeEnvironment, distUpgradeArgv, dpkgConfigureArg
 import { listPackagesNeedingReinstall } from '../../../clients/apt/dpkg.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
-import { redactLikelySecrets } from '../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 import { replaceSystemdBootCommand, usesManagedSystemdBoot } from './checklist-rules.ts';
 import { formatFailedServicesStart } from './failed-services.ts';

@@ -2,7 +2,7 @@
 import type { DowngradeSimulation } from '../clients/downgrade.ts';
 import { findReleaseUpgrades } from '../../../gates/admission/release-upgrade.ts';
 import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
-import { findProtectedProduct, protectedPackagePatterns } from '../../../model/packages/protected-packages.ts';
+import { findProtectedProduct, protectedPackagePatterns } from '../../../model/packages/never-downgraded.ts';
 import { findRejection, type Rejection } from '../../../model/packages/rejection.ts';
 import { compareVersions } from '../../../model/packages/version.ts';
 import type { PackageRollback } from '../../../model/run/rollback.ts';

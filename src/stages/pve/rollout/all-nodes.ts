@@ -6,9 +6,9 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { callOffHaMaintenanceBeforeDrain } from '../steps/ha/ha-maintenance.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { shouldReplanWithNewPackages } from '../../../engine/journal/run-state.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
-import { runPreflightChecks } from '../checks/preflight.ts';
-import { deferRebootBlockers } from '../checks/rollback-checks.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
+import { runPreflightChecks } from '../preflight-checks/preflight.ts';
+import { deferRebootBlockers } from '../preflight-checks/rollback-checks.ts';
 import { buildClusterPlan } from '../plan/plan.ts';
 import { warnOfNodesWithBadVersion } from '../rollback/other-nodes.ts';
 import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
@@ -26,7 +26,7 @@ import {
   runParallelStepGroup,
 } from './waves.ts';
 import { endTurnDisruptions, getTurnOutcomeForHooks } from '../../../engine/disruptions/disruptions.ts';
-import { maintainNodeManually } from './manual-turn.ts';
+import { maintainNodeManually } from './manual-drain-turn.ts';
 import { prefetchDrainPreconditions } from '../migration/drain-prefetch.ts';
 import { forgetFailuresOfRunningGuests } from '../steps/return/return-records.ts';
 import { reviewSuspectsAfterRollback } from './remaining-suspects.ts';

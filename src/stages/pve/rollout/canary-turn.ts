@@ -2,7 +2,7 @@
 import { getAdmittedPlan } from '../../../engine/approval/admit-revision.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { recordGuestHealthBaselines } from '../../../engine/health/recovery-gate.ts';
-import { applyAcceptances, listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
+import { applyAcceptances, listAcceptableFindings } from '../../../gates/admission/acceptable-findings.ts';
 import { listCanaries, listUpdatesToTryOnNode } from '../../../gates/canaries/canaries.ts';
 import { filterUpdatesToTry, listUpdates } from '../../../gates/canaries/canary-results.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -14,7 +14,7 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { isBlockingFinding } from '../../../model/run/finding.ts';
 import { PauseError } from '../../../model/run/pause.ts';
-import { describeMissingCanary, filterCanariesOfKind } from '../checks/guests/canaries.ts';
+import { describeMissingCanary, filterCanariesOfKind } from '../preflight-checks/guests/canaries.ts';
 import { buildCanaryStep, listPendingTurns, planCanarySteps, withCanarySteps } from '../plan/canaries.ts';
 import { isCanaryAccepted } from '../steps/verify/canary-pauses.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';

@@ -5,7 +5,7 @@ import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { mayBeMissingQuorumVotes, waitForNodeChecksToPass } from '../steps/wait-for-checks.ts';
-import { isLastBeforeRepair, waitUntilRepairMayContinue } from './repair-turn.ts';
+import { isLastBeforeRepair, waitUntilRepairMayContinue } from './rollback-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeUpgrade, restoreHaMaintenanceForDrain } from './drain-again.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';

@@ -11,7 +11,7 @@ import { listGuestsToShutDown, hasGuestsLeftToShutDown, deferGuestShutdown, sche
 import { buildNodePlan } from '../plan/plan.ts';
 import { findNodeSkipReason } from '../plan/skipped-nodes.ts';
 import { predictOutdatedCephDaemons } from '../plan/ceph-restarts.ts';
-import { decideReboot } from '../plan/reboot-decision.ts';
+import { decideReboot } from '../plan/reboot/reboot-decision.ts';
 import { assertOsdsSafeToStop } from '../steps/ceph/ceph-noout.ts';
 import { syncReplicasBeforeDrain } from '../migration/replica-sync.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
@@ -20,7 +20,7 @@ import { readFixRebootReasons } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { hasPlannedDrain } from './drain-again.ts';
 import { verifyEarlierTurnsOrPause } from '../../../engine/health/recovery-gate.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { assertNodeTurnMayBegin } from './time-budget.ts';
 import { addRecentKernelErrors, buildTurnBaseline, recordTurnBaselines } from './turn-baselines.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';

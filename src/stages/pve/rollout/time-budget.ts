@@ -11,7 +11,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { readEarlierRuns } from '../../../engine/stored-runs/stored-runs.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import type { PatchDurationEstimate } from '../../../engine/context/runtime.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { getConfiguredWindowStatus } from '../../../engine/maintenance-windows/time-left.ts';
 import { assertTurnMayBegin } from '../../../engine/holds/turn-permission.ts';
 

@@ -22,7 +22,7 @@ import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-sc
 import type { NodeHealthVerdict } from '../../../model/cluster/node-health.ts';
 import { emptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
-import { findNewKernel } from '../plan/reboot-reasons.ts';
+import { findNewKernel } from '../plan/reboot/reboot-reasons.ts';
 import { countLeadNodeFaults } from '../../../gates/node-health/open-damage.ts';
 import { locateShareServers } from '../discovery/storage/share-servers.ts';
 import { findNodeRollback } from '../../../model/run/run-spec.ts';

@@ -1,5 +1,5 @@
 /** Turns blocking findings into a pause. */
-import { listAcceptableFindings } from '../../../gates/admission/acceptance.ts';
+import { listAcceptableFindings } from '../../../gates/admission/acceptable-findings.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { cmd, joinText, listDistinctTexts, rich, type RichText } from '../../../model/text/rich-text.ts';

@@ -5,7 +5,7 @@ import { addRejections, readRejections, RejectionListError } from '../../../clie
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../engine/context/step-handler.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
-import { describePartitionsLackingKernel } from '../../../gates/reboot/boot-readiness.ts';
+import { describePartitionsLackingKernel } from '../../../gates/boot-safety/boot-readiness.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import { findRejection } from '../../../model/packages/rejection.ts';
@@ -27,7 +27,7 @@ import {
 } from '../clients/boot/rollback-pin.ts';
 import { readPinDuringTrial } from '../clients/boot/trial-pin.ts';
 import { getHostFacts } from '../discovery/nodes/node-selectors.ts';
-import { findKernelReplacingPin } from '../plan/kernel-pin.ts';
+import { findKernelReplacingPin } from '../plan/reboot/kernel-pin.ts';
 import { findActiveKernelTrialBoot } from './reboot/kernel-trial.ts';
 import { waitForNodeFacts } from './wait-for-checks.ts';
 import { formatRollbackCommand, toRollbackRequest } from '../../../model/run/rollback.ts';

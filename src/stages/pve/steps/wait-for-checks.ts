@@ -14,10 +14,10 @@ import {
   waitForDuration,
 } from '../../../engine/waiting/wait.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
-import { minutesToMs } from '../../../engine/waiting/step-limits.ts';
-import { hideFollowOnFindings } from '../checks/follow-on-findings.ts';
-import { runPreflightChecks } from '../checks/preflight.ts';
-import { deferRebootBlockers } from '../checks/rollback-checks.ts';
+import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
+import { hideFollowOnFindings } from '../preflight-checks/follow-on-findings.ts';
+import { runPreflightChecks } from '../preflight-checks/preflight.ts';
+import { deferRebootBlockers } from '../preflight-checks/rollback-checks.ts';
 import {
   updateHaSettleProgress,
   findUnsettledHaState,
@@ -26,8 +26,8 @@ import {
 } from '../discovery/guests/ha-settled.ts';
 import { readPmxcfsVersion } from '../discovery/polling.ts';
 import { refreshClusterState } from '../discovery/refresh.ts';
-import { findMissingDataForRebootDecision } from '../plan/reboot-decision.ts';
-import { applyAcceptances } from '../../../gates/admission/acceptance.ts';
+import { findMissingDataForRebootDecision } from '../plan/reboot/reboot-decision.ts';
+import { applyAcceptances } from '../../../gates/admission/acceptable-findings.ts';
 import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { assertWindowOpen } from '../../../engine/maintenance-windows/time-left.ts';
 import {

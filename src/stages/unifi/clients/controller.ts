@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { formatHttpsOrigin } from '../../../model/network/address.ts';
 import type { PasswordCredentials, ApiKeyCredentials } from '../../../model/network/credentials.ts';
-import { createRedactor } from '../../../model/text/redact.ts';
+import { createRedactor } from '../../../model/secrets/redact.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { HttpClient, HttpResponse, HttpRequest } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, sendWebServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';

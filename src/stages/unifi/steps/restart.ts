@@ -15,7 +15,7 @@ import { ProcessStoppedError, throwIfPauseOrCancelRequested } from '../../../eng
 import { getStepElapsedMs, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/errors/transient-errors.ts';
-import { getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-limits.ts';
+import { getStepTimeoutAndRetryLimits } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { assertDeviceRestartSafe, readDeviceRestartImpact } from './before-restart.ts';
 import { fetchUnifiDeviceSnapshot, retryLaterOnControllerError, pauseRunOnUnifiControllerError } from './device-access.ts';
 import { waitForDuration, waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';

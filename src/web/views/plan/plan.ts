@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
-import { diffPlans } from '../../../model/plan/plan-facts.ts';
+import { diffPlans } from '../../../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../../model/plan/plan.ts';
 import { formatDateTime, formatRoundedMinutes } from '../../../report/terminal/time-format.ts';
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../../report/estimates/estimates.ts';

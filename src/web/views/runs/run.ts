@@ -13,9 +13,9 @@ import { formatWeekdayDateTime, formatDateTime, formatTimeOfDay, formatWeekdayTi
 import { buildClusterMap, type ClusterMap } from '../../cluster-map.ts';
 import type { DisplayedRun, WebUiViewData } from '../../page-data.ts';
 import { createCancelButton, renderButtons, type Button, type WebUiUser } from '../buttons.ts';
-import { renderClusterMap } from './cluster-drawing.ts';
+import { renderClusterMap } from './node-cards.ts';
 import { renderHeading, renderSmall, renderTiles, type Tile } from '../components.ts';
-import type { HomePageSections } from '../home-sections.ts';
+import type { HomePageSections } from '../live-sections.ts';
 import { renderMachineList } from './machine-list.ts';
 import { findNextWindowOpening } from '../plan/plan-buttons.ts';
 import { getDrainStatus } from '../../../report/status/drain-status.ts';

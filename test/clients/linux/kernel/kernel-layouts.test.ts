@@ -1,11 +1,11 @@
 /** Checks, for the boot files of whole nodes, which kernel boots next and why a reboot is due. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listCurrentRebootReasons } from '../../../../src/stages/pve/plan/reboot-reasons.ts';
+import { listCurrentRebootReasons } from '../../../../src/stages/pve/plan/reboot/reboot-reasons.ts';
 import { readRecordedKernelLayout, listRecordedKernelLayouts } from '../../../support/recorded-kernels.ts';
 import { config, hostFacts, node, packageSet, clusterState } from '../../../builders/cluster.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
-import { runCheck } from '../../../stages/pve/checks/check-table.ts';
+import { runCheck } from '../../../stages/pve/preflight-checks/check-table.ts';
 
 /** `due` is the kernel-related reason to reboot, and `lacking` lists the EFI partitions without that kernel. */
 type Expected =

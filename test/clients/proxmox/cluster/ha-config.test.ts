@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { parseHaConfig, type HaConfig } from '../../../../src/clients/proxmox/cluster/ha-config.ts';
 import { parseSections } from '../../../../src/clients/proxmox/cluster/section-config.ts';
-import { listRulesOfService } from '../../../../src/model/guests/ha-rules.ts';
+import { listRulesOfService } from '../../../../src/model/migration/ha-rules.ts';
 import { listUnknownHaSchedulerOptions } from '../../../../src/stages/pve/clients/ha-scheduler.ts';
 import { assertProperty } from '../../../support/property.ts';
 

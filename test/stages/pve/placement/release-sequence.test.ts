@@ -5,7 +5,7 @@ import type { ClusterState } from '../../../../src/model/cluster/cluster-state.t
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { isBlockingFinding } from '../../../../src/model/run/finding.ts';
 import { gib } from '../../../../src/model/text/format.ts';
-import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/preflight-checks/preflight.ts';
 import { planReleaseSequence, type UnfinishedDrain } from '../../../../src/stages/pve/placement/release-sequence.ts';
 import { clusterState, config, guest, ha, node, service, standaloneNodeState } from '../../../builders/cluster.ts';
 import { assertProperty } from '../../../support/property.ts';

@@ -4,11 +4,11 @@ import type { ClusterState } from '../../../../src/model/cluster/cluster-state.t
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { chooseDrainScope, describeDrainReason } from '../../../../src/stages/pve/plan/drain-reasons.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
-import { computePlanDigest } from '../../../../src/model/plan/plan-facts.ts';
+import { computePlanDigest } from '../../../../src/model/plan/plan-digest.ts';
 import { getDrainScope } from '../../../../src/model/plan/drain-scope.ts';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
 import { clusterState, config, guest, ha, packageSet, service, standaloneNodeState } from '../../../builders/cluster.ts';
-import { buildThreeNodes } from '../checks/check-table.ts';
+import { buildThreeNodes } from '../preflight-checks/check-table.ts';
 import { forRollback } from '../../../builders/run-spec.ts';
 
 const hint = ' ("drain: when-rebooting" leaves the guests in place)';

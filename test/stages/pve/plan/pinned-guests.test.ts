@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
-import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/preflight-checks/preflight.ts';
 import { findPinnedGuestsSkipReason } from '../../../../src/stages/pve/plan/pinned-guests.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { clusterState, config, guest, packageSet } from '../../../builders/cluster.ts';
-import { buildThreeNodes } from '../checks/check-table.ts';
+import { buildThreeNodes } from '../preflight-checks/check-table.ts';
 
 type GuestOverrides = Parameters<typeof guest>[1];
 

@@ -4,7 +4,7 @@ import { knownValue } from '../../../../src/model/query-result.ts';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, ha, service, clusterState } from '../../../builders/cluster.ts';
-import { buildThreeNodes } from '../checks/check-table.ts';
+import { buildThreeNodes } from '../preflight-checks/check-table.ts';
 
 test('lists a container that restarts to migrate, even if the HA manager moves it', () => {
   const managed = { requested: 'started', crmState: 'started' } as const;

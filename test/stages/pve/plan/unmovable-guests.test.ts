@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatPlan } from '../../../../src/report/plan/plan.ts';
-import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/preflight-checks/preflight.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { explainSkippedNodesAndGuests } from '../../../../src/stages/pve/plan/why-not.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';

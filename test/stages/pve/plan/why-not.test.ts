@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { gib } from '../../../../src/model/text/format.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
-import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/preflight-checks/preflight.ts';
 import { explainSkippedNodesAndGuests, type SkippedNodeOrGuestExplanation } from '../../../../src/stages/pve/plan/why-not.ts';
 import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, clusterState } from '../../../builders/cluster.ts';
-import { buildThreeNodes } from '../checks/check-table.ts';
+import { buildThreeNodes } from '../preflight-checks/check-table.ts';
 
 function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): readonly SkippedNodeOrGuestExplanation[] | undefined {
   const policy = config(keys);

@@ -2,7 +2,7 @@
 import { findFaultyDevice } from './device-labels.ts';
 import { faultAtWarningPattern } from '../../../../model/kernels/kernel-faults.ts';
 import { maskKernelMessage } from '../../../../model/kernels/kernel-messages.ts';
-import { redactLikelySecrets } from '../../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../../model/secrets/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { nonEmptyLines, rawQuery, textQuery, type Query } from '../../../../clients/core/query.ts';
 

@@ -1,7 +1,7 @@
 /** Reads and parses apt's source files in both formats: one entry per line (`.list`) and deb822 (`.sources`). Source: `man sources.list`. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, listProgramStderrLines, rawQuery, type Query } from '../../../../clients/core/query.ts';
-import { redactUrlQueries } from '../../../../model/text/redact.ts';
+import { redactUrlQueries } from '../../../../model/secrets/redact.ts';
 
 export interface AptSourceFile {
   readonly path: string;

@@ -5,7 +5,7 @@ import { readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, parseQueryCommandResult, rawQuery, type Query } from '../../../../clients/core/query.ts';
 import type { PackageSet } from '../../../../model/packages/package-set.ts';
 import { unknownValue, type QueryResult } from '../../../../model/query-result.ts';
-import { redactLikelySecrets } from '../../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../../model/secrets/redact.ts';
 import { toSingleLine } from '../../../../model/text/untrusted-text.ts';
 import { isDeb822File, normalizeAptUri, type AptSourceFile } from './apt-sources.ts';
 

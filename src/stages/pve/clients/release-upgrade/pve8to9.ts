@@ -1,7 +1,7 @@
 /** Runs `pve8to9`, Proxmox's checklist for the upgrade to Proxmox VE 9, and parses its report. Source: PVE::CLI::pve8to9. */
 import { readOnlyCommand } from '../../../../clients/core/command.ts';
 import { createUnparsableOutputError, rawQuery, type CommandOutputOrigin, type Query } from '../../../../clients/core/query.ts';
-import { redactLikelySecrets } from '../../../../model/text/redact.ts';
+import { redactLikelySecrets } from '../../../../model/secrets/redact.ts';
 import { maxReasonLength, toSingleLine } from '../../../../model/text/untrusted-text.ts';
 
 export interface Pve8to9Message {

@@ -5,7 +5,7 @@
 import { buildNodeConnectionTarget } from '../../../../clients/core/command.ts';
 import { tryQuery } from '../../../../clients/core/query.ts';
 import { getMaxBackupAgeMs } from '../../../../config/machine-settings.ts';
-import { createBackupChecker } from '../../../../gates/backups/backups.ts';
+import { createBackupChecker } from '../../../../gates/backups/recent-backup.ts';
 import { toSingleLine } from '../../../../model/text/untrusted-text.ts';
 import type { BackupListing, StoredBackup } from '../../../../model/guests/backup.ts';
 import { knownValue, unknownValue, valueOrDefault } from '../../../../model/query-result.ts';

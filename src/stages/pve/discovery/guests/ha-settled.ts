@@ -9,7 +9,7 @@ import {
   getHaServiceId,
   formatUnlockCommand,
 } from '../../../../model/guests/guest.ts';
-import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
+import { getHaFailbackNode } from '../../../../model/migration/ha-rules.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../../model/cluster/cluster-state.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';
 import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';

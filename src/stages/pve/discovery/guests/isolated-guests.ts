@@ -4,7 +4,7 @@ import { tryQuery } from '../../../../clients/core/query.ts';
 import { vmProcessesQuery } from '../../../../clients/linux/processes.ts';
 import { runningContainersQuery } from '../../../../clients/proxmox/guests/qm-pct.ts';
 import type { Runtime } from '../../../../engine/context/runtime.ts';
-import { isRepairedOutsideCluster } from '../../../../gates/rollback/repair.ts';
+import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollback.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult } from '../../../../model/query-result.ts';

@@ -7,7 +7,7 @@ import type { MachineDependency } from '../../../../gates/disruption/disruption.
 import { findNameServerBlocker, type NameServerActivity, type OtherNameServer } from '../../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState, type NameServerLocation } from '../../../../model/cluster/cluster-state.ts';
 import { getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
+import { getHaFailbackNode } from '../../../../model/migration/ha-rules.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../../model/query-result.ts';
 import { listVmidsAwaitingStart } from '../../../../model/run/temporary-change.ts';

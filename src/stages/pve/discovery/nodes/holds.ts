@@ -3,7 +3,7 @@ import { buildNodeConnectionTarget, type HostShell } from '../../../../clients/c
 import { holdFilesQuery } from '../../../../clients/linux/host.ts';
 import { readClusterMembers } from '../../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../../clients/core/query.ts';
-import { findCurrentOrPlannedHold, type HoldStatus } from '../../../../model/cluster/hold.ts';
+import { findCurrentOrPlannedHold, type HoldStatus } from '../../../../model/holds/holds-and-freezes.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { Host } from '../../../../ports/shell.ts';
 import { readClusterHoldFile } from '../../../../engine/holds/cluster-hold.ts';

@@ -4,7 +4,7 @@ import { statPathsQuery } from '../../clients/host-paths.ts';
 import { ipAddressesQuery } from '../../../../clients/linux/network.ts';
 import { tryQuery } from '../../../../clients/core/query.ts';
 import type { HostQueryResult, FileInfoByGuestConfigPath, FileTypeAndPermissions } from '../../../../model/cluster/node.ts';
-import { listRequiredHostPaths, getStorageIdFromPath } from '../../../../model/guests/host-paths.ts';
+import { listRequiredHostPaths, getStorageIdFromPath } from '../../../../model/migration/host-paths.ts';
 import { mapQueryResult, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { Host, Shell } from '../../../../ports/shell.ts';
 import type { GuestAndHaState } from '../guests/observe-guests.ts';

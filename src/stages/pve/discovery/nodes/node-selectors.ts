@@ -1,14 +1,14 @@
 /** Selects facts about one node from the cluster state, such as its guests, its file systems and its baseline before a reboot. */
 import type { Config } from '../../../../config/schema.ts';
-import { filterConfiguredInterfaces } from '../../../../gates/node-health/network-areas.ts';
+import { filterConfiguredInterfaces } from '../../../../gates/node-health/network-interfaces.ts';
 import { mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { HostFacts, FileSystemFacts } from '../../../../model/cluster/node.ts';
-import { mustEvacuateGuestBeforeReboot } from '../../../../model/guests/evacuation-method.ts';
+import { mustEvacuateGuestBeforeReboot } from '../../../../model/migration/evacuation-method.ts';
 import type { ClusterState, StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import { listRunningCephDaemons, type PresentCephFacts } from '../../../../model/cluster/ceph.ts';
 import type { NodeHealthBaseline } from '../../../../model/plan/step.ts';
 import { buildStorageBaseline } from '../storage/storage-redundancy.ts';
-import { maxCrashIntervalMs } from '../../../../gates/machine-health/steadiness.ts';
+import { maxCrashIntervalMs } from '../../../../gates/machine-health/crash-loops.ts';
 import { findFileSystemForPath } from '../../../../model/storage/file-systems.ts';
 import { aptCachePath } from '../../../../model/packages/archive-retention.ts';
 

@@ -74,7 +74,7 @@ import { emptyPackageSet, isEmptyPackageSet } from '../../../../model/packages/p
 import { omitOtherKernels } from '../../../../model/kernels/boot.ts';
 import type { FastRebootFacts, HostFacts, HostQueryResult } from '../../../../model/cluster/node.ts';
 import type { TaskFacts } from '../../../../model/cluster/task.ts';
-import { findActiveHold } from '../../../../model/cluster/hold.ts';
+import { findActiveHold } from '../../../../model/holds/holds-and-freezes.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { Clock } from '../../../../ports/clock.ts';
 import type { Ports } from '../../../../ports/ports.ts';

@@ -5,7 +5,7 @@ import { activeMountsQuery, autofsMapQuery, fstabMountsQuery, mountUnitQuery, ty
 import type { ClusterConfig } from '../../../../clients/proxmox/cluster/cluster-config.ts';
 import { listGuestDataPaths, listGuestDiskStorages, listGuestMappedFolders, type PathMount } from '../../../../model/storage/mounts.ts';
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
-import { getStorageIdFromPath } from '../../../../model/guests/host-paths.ts';
+import { getStorageIdFromPath } from '../../../../model/migration/host-paths.ts';
 import { combineQueryResults, knownValue, unknownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { GuestAndHaState } from '../guests/observe-guests.ts';
 import { expandAutofsMap, listIdleAutomounts, resolveShares } from './share-resolution.ts';

@@ -1,7 +1,7 @@
 /** Decides what follows when an operation of a drain has ended, and when a guest has had its last attempt. */
 import { listMovesOfGuest, type GuestMove } from '../../../../engine/journal/run-state.ts';
 import { formatGuestTitle, getGuestCliTool, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
+import { isOnNewerRelease } from '../../../../model/migration/release-obstacles.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { closeChange, identifyGuest, recordChange, rememberGuest, reportLostGuest, requestPause, type GuestAction } from '../actions.ts';

@@ -8,14 +8,14 @@ import {
   chooseEvacuationMethod,
   evacuationRestartsGuest,
   isMethodUsableForRebalancing,
-} from '../../../../model/guests/evacuation-method.ts';
+} from '../../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { findVersionObstacles } from '../../../../model/guests/version-obstacles.ts';
+import { findVersionObstacles } from '../../../../model/migration/version-obstacles.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import type { GuestOperation } from '../../../../model/run/event.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
-import { getSlotKind, isAtIncomingMigrationLimit, type SlotKind } from '../../placement/concurrency.ts';
-import { listMigrationTargets } from '../../placement/targets.ts';
+import { getSlotKind, isAtIncomingMigrationLimit, type SlotKind } from '../../placement/parallel-migrations.ts';
+import { listMigrationTargets } from '../../placement/eligible-targets.ts';
 import {
   identifyGuest,
   markBlocked,

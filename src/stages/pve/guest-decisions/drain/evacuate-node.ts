@@ -1,10 +1,10 @@
 /** The goal `off-node`: decides which guest leaves next. proxroll moves guests without HA itself, and only watches the HA manager's moves. */
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../../model/plan/step.ts';
 import { isHaInUse } from '../../discovery/nodes/node-selectors.ts';
-import { countFreeMigrationSlots, countFreeShutdownSlots, getSlotKind, type SlotKind } from '../../placement/concurrency.ts';
+import { countFreeMigrationSlots, countFreeShutdownSlots, getSlotKind, type SlotKind } from '../../placement/parallel-migrations.ts';
 import { act, decideFirst, end, requestPause, type GuestDecision, type WaitingOutcome } from '../actions.ts';
 import { findReasonToGiveUp, hasExtraTime } from './after-drain-operation.ts';
 import { decideCapacityMove, decideDeparture, listReadyCapacityMoves } from './departure.ts';

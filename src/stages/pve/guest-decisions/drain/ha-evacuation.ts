@@ -2,7 +2,7 @@
 import type { RunState } from '../../../../engine/journal/run-state.ts';
 import { createUnsafeRebootPause } from '../../../../engine/disruptions/disruption-gate.ts';
 import type { StepProbeResult } from '../../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
 import type { ClusterState, HaFacts } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId } from '../../../../model/guests/guest.ts';
 import type { DrainStep } from '../../../../model/plan/step.ts';

@@ -1,16 +1,16 @@
 /** Brings HA guests home, or starts them again, in the cases where the HA manager does not do so by itself. */
 import { isNameServer } from '../../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, getHaServiceId, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { getHaNodePriorities } from '../../../../model/guests/ha-rules.ts';
-import { findMigrationObstacles } from '../../../../model/guests/migration-obstacles.ts';
-import { findReleaseObstacles, isOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
+import { getHaNodePriorities } from '../../../../model/migration/ha-rules.ts';
+import { findMigrationObstacles } from '../../../../model/migration/migration-obstacles.ts';
+import { findReleaseObstacles, isOnNewerRelease } from '../../../../model/migration/release-obstacles.ts';
 import type { TemporaryGuestChange } from '../../../../model/run/temporary-change.ts';
 import { isHaRebalanceOnStartEnabled } from '../../clients/ha-scheduler.ts';
 import { listHaServices } from '../../discovery/guests/ha-settled.ts';
 import type { InterruptionCircumstances } from '../../discovery/network/name-server-activity.ts';
-import { getMigrationOptions } from '../../placement/targets.ts';
+import { getMigrationOptions } from '../../placement/eligible-targets.ts';
 import { identifyGuest, recordChange, rememberGuest, skipGuest, startOperation, warn, type GuestAction } from '../actions.ts';
 import { findGuestChange } from '../guest-state.ts';
 import { findHaNode } from '../drain/ha-evacuation.ts';
@@ -18,7 +18,7 @@ import { isPermanentFailure } from '../ha-failures.ts';
 import { findHaFailure, listFailedReturnTasks } from './return-failures.ts';
 import { getAttempts, isUp, type Situation } from '../situation.ts';
 import { getHaServicesBeforeMaintenance } from '../../discovery/guests/ha-moves.ts';
-import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../../model/guests/version-obstacles.ts';
+import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../../model/migration/version-obstacles.ts';
 
 export const policyObstacle = 'the policy for this guest does not allow migration';
 

@@ -1,10 +1,10 @@
 /** The goal `home`: decides which guest is moved back or started next. A guest that cannot return is reported and left where it is. */
 import { listActiveGuestMoves } from '../../../../engine/journal/run-state.ts';
 import { createUserRequestedPauseError } from '../../../../engine/requests/control-requests.ts';
-import { minutesToMs } from '../../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { isNameServer } from '../../../../gates/disruption/name-servers.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
-import { chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod } from '../../../../model/migration/evacuation-method.ts';
 import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../../model/plan/step.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
@@ -18,7 +18,7 @@ import {
   type InFlightMove,
   type MigrationConcurrencyLimits,
   type SlotKind,
-} from '../../placement/concurrency.ts';
+} from '../../placement/parallel-migrations.ts';
 import {
   act,
   decideFirst,

@@ -2,7 +2,7 @@
 import type { RunState } from '../../../../engine/journal/run-state.ts';
 import { findClosedWindowPause, getConfiguredWindowStatus } from '../../../../engine/maintenance-windows/time-left.ts';
 import { mayBeDamaged } from '../../../../gates/node-health/node-damage.ts';
-import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest } from '../../../../model/migration/evacuation-method.ts';
 import type { PauseError } from '../../../../model/run/pause.ts';
 import { formatGuestTitle, mayGuestBeRunning } from '../../../../model/guests/guest.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../../model/plan/step.ts';

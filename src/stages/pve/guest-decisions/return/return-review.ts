@@ -2,7 +2,7 @@
 import { listMovesOfGuest } from '../../../../engine/journal/run-state.ts';
 import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, isVmidReused, mayGuestBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { describeStayOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
+import { describeStayOnNewerRelease } from '../../../../model/migration/release-obstacles.ts';
 import type { MoveGuestsBackStep } from '../../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import {
@@ -19,7 +19,7 @@ import { assessShutdown, findStorageServer, isWithinGracePeriod, usesStorageOfGu
 import { getJob, removeOwnJob } from '../power.ts';
 import { isBeforeRetryOfReturn } from './return-failures.ts';
 import { getAttempts, hasBootedSince, isInherited, isUp, type Situation, findRunningTask } from '../situation.ts';
-import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../../model/guests/version-obstacles.ts';
+import { describeStayOnNewerVersion, predictNodeAfterOwnTurn } from '../../../../model/migration/version-obstacles.ts';
 import { rich, type RichText } from '../../../../model/text/rich-text.ts';
 
 export interface AwayGuest {

@@ -1,10 +1,10 @@
 /** Decides the next operation for one guest that has to be moved back or started. */
 import { isNameServer } from '../../../../gates/disruption/name-servers.ts';
-import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../../model/guests/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationNeedsTargetNode } from '../../../../model/migration/evacuation-method.ts';
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
-import { findMigrationObstacles } from '../../../../model/guests/migration-obstacles.ts';
+import { findMigrationObstacles } from '../../../../model/migration/migration-obstacles.ts';
 import type { InterruptionCircumstances } from '../../discovery/network/name-server-activity.ts';
-import { getMigrationOptions } from '../../placement/targets.ts';
+import { getMigrationOptions } from '../../placement/eligible-targets.ts';
 import { identifyGuest, markBlocked, recordChange, rememberGuest, skipGuest, startOperation, type GuestAction } from '../actions.ts';
 import { policyObstacle, requestHaMoveHome, restoreHaState } from './ha-return.ts';
 import { findNextOfflineMovePhase, findOnlineFallbackNode, getFirstGuestOperation } from '../offline-move.ts';

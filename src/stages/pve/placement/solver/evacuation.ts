@@ -2,7 +2,7 @@
  * Finds a target for each guest of one node, and the order of the moves. Greedy placement is tried first. If some guests do not fit,
  * guests on other nodes are moved to free up memory.
  */
-import { TentativeGuestPlacement } from './draft.ts';
+import { TentativeGuestPlacement } from './tentative-placement.ts';
 import type { PackingStrategy, TargetNodeRanking } from '../target-ranking.ts';
 import { MinHeap } from './min-heap.ts';
 import {

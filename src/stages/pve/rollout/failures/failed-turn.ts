@@ -3,7 +3,7 @@ import { formatNodeRetryOption } from '../../../../model/schedules/run-schedule.
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import type { RunContext } from '../../../../engine/context/run-context.ts';
-import { addRepairProgress } from '../repair-turn.ts';
+import { addRepairProgress } from '../rollback-turn.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import { toPauseReason, PauseError } from '../../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../../engine/steps/revert-changes.ts';

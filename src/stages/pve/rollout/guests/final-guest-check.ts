@@ -4,7 +4,7 @@ import { nodeUptimeQuery } from '../../../../clients/linux/host.ts';
 import { runQueryList } from '../../../../clients/core/query.ts';
 import { formatGuestTitle, mayGuestBeRunning, isKnownToBeRunning, isVmidReused, type GuestFacts } from '../../../../model/guests/guest.ts';
 import type { GuestInUnexpectedState, PostRunGuestCheck } from '../../../../model/guests/final-guest-state.ts';
-import { describeStayOnNewerRelease } from '../../../../model/guests/release-obstacles.ts';
+import { describeStayOnNewerRelease } from '../../../../model/migration/release-obstacles.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../../model/query-result.ts';
@@ -20,7 +20,7 @@ import { readTimeline } from '../../../../engine/journal/timeline.ts';
 import { isUptimeWithin } from '../../../../model/time/age.ts';
 import { listInheritedGuests } from '../../../../model/run/rollback.ts';
 import { warnAboutHaRestarts } from './ha-restarts.ts';
-import { describeStayOnNewerVersion } from '../../../../model/guests/version-obstacles.ts';
+import { describeStayOnNewerVersion } from '../../../../model/migration/version-obstacles.ts';
 
 const pollIntervalMs = 5000;
 const readRetryTimeoutMs = 15_000;

@@ -8,7 +8,7 @@ import { catchTransientError } from '../../../../engine/errors/transient-errors.
 import { waitUntil, type PollResult } from '../../../../engine/waiting/wait.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, getHaServiceId, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
+import { getHaFailbackNode } from '../../../../model/migration/ha-rules.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import { isAtOrAfter, measureAge } from '../../../../model/time/age.ts';
 import { findOpenHaMaintenanceTurn, listGuestsOfHaMaintenance, type HaMaintenanceTurn } from '../../discovery/guests/ha-moves.ts';

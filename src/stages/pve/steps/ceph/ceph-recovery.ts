@@ -4,7 +4,7 @@ import type { StepProbeResult } from '../../../../engine/context/step-handler.ts
 import { findUncleanPlacementGroups } from '../../../../gates/ceph/ceph-health.ts';
 import { describeUnsettledPlacementGroups, listCephDaemonProblems } from '../../../../gates/ceph/ceph-recovery.ts';
 import type { CephDaemon, CephFacts } from '../../../../model/cluster/ceph.ts';
-import { lacksOnlyOsdsOfOtherNodes } from '../../../../gates/rollback/repair.ts';
+import { lacksOnlyOsdsOfOtherNodes } from '../../../../gates/rollback/node-rollback.ts';
 import type { Step } from '../../../../model/plan/step.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
 import { readCephFacts, readCephStatus } from '../../clients/ceph/facts.ts';

@@ -3,7 +3,7 @@ import { admitGuestsOfStep } from '../../../../engine/approval/admit-step.ts';
 import type { RunContext } from '../../../../engine/context/run-context.ts';
 import { confirmStepAllowed } from '../../../../engine/disruptions/step-permission.ts';
 import { createPauseOnTimeoutHandler, type StepHandler } from '../../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
 import type { DrainStep, StopGuestsStep } from '../../../../model/plan/step.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { ensureStorageServersLocated, refreshClusterState } from '../../discovery/refresh.ts';

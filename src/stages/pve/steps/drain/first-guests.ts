@@ -3,7 +3,11 @@ import { readRecordBeforeRun } from '../../../../engine/records/record-store.ts'
 import type { RunContext } from '../../../../engine/context/run-context.ts';
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { canGoFirst, listStuckGuests } from '../../guest-decisions/drain/drain-retry.ts';
-import { chooseEvacuationMethod, evacuationNeedsTargetNode, evacuationRestartsGuest } from '../../../../model/guests/evacuation-method.ts';
+import {
+  chooseEvacuationMethod,
+  evacuationNeedsTargetNode,
+  evacuationRestartsGuest,
+} from '../../../../model/migration/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/nodes/node-selectors.ts';
 import { listShareServers } from '../../../../gates/disruption/file-servers.ts';
 

@@ -7,8 +7,8 @@
  */
 import { requestHaServiceStateChange, requestHaMaintenance } from '../../../../clients/proxmox/ha-manager.ts';
 import { formatGuestTitle, isBeingStartedByHa, mayGuestBeRunning, getHaServiceId } from '../../../../model/guests/guest.ts';
-import { chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
-import { hasHaFailback } from '../../../../model/guests/ha-rules.ts';
+import { chooseEvacuationMethod } from '../../../../model/migration/evacuation-method.ts';
+import { hasHaFailback } from '../../../../model/migration/ha-rules.ts';
 import type { ClusterState, HaFacts } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type DisableHaMaintenanceStep, type EnableHaMaintenanceStep } from '../../../../model/plan/step.ts';
 import { knownValue, valueOrDefault } from '../../../../model/query-result.ts';
@@ -16,7 +16,7 @@ import { PauseError } from '../../../../model/run/pause.ts';
 import { isHaMaintenanceWithdrawn } from '../../../../model/run/temporary-change.ts';
 import { assessMachineDowntime, type MachineDowntimeVerdict } from '../../../../gates/disruption/disruption.ts';
 import { catchTransientError, isTransientError, StepNotAllowedError } from '../../../../engine/errors/transient-errors.ts';
-import { minutesToMs } from '../../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { retractRunWarning, type WarningEvent } from '../../../../engine/waiting/unresponsive-hosts.ts';
 import { waitUntil, type PollResult } from '../../../../engine/waiting/wait.ts';
 import type { PerRunState } from '../../../../engine/context/per-run-state.ts';

@@ -2,7 +2,7 @@
 import { listActiveGuestMoves, type GuestMove } from '../../../../engine/journal/run-state.ts';
 import type { RunContext } from '../../../../engine/context/run-context.ts';
 import type { StepHandler, StepProbeResult } from '../../../../engine/context/step-handler.ts';
-import { minutesToMs } from '../../../../engine/waiting/step-limits.ts';
+import { minutesToMs } from '../../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { getNodeOrThrow } from '../../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type MoveGuestsBackStep } from '../../../../model/plan/step.ts';
 import { PauseError, type PauseReason } from '../../../../model/run/pause.ts';

@@ -5,7 +5,7 @@ import type { RunContext } from '../../../../engine/context/run-context.ts';
 import { assertWindowOpen, getConfiguredWindowStatus } from '../../../../engine/maintenance-windows/time-left.ts';
 import { listGuestsDisruptedByStep } from '../../../../gates/disruption/disrupted-machines.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
-import { hasHaFailback } from '../../../../model/guests/ha-rules.ts';
+import { hasHaFailback } from '../../../../model/migration/ha-rules.ts';
 import { buildNodeStepId, type MoveGuestsBackStep, type Step } from '../../../../model/plan/step.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { measureAge } from '../../../../model/time/age.ts';

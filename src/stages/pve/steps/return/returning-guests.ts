@@ -3,7 +3,7 @@ import type { RunContext } from '../../../../engine/context/run-context.ts';
 import { listRequiredStorages } from '../../../../gates/disruption/dependencies.ts';
 import type { ReturningGuestNeeds } from '../../../../gates/drain/undrain.ts';
 import { formatGuestTitle } from '../../../../model/guests/guest.ts';
-import { getHaFailbackNode } from '../../../../model/guests/ha-rules.ts';
+import { getHaFailbackNode } from '../../../../model/migration/ha-rules.ts';
 
 /** Lists the guests that the run or the HA manager will move back to the node or start on it, each with what it needs there. */
 export function listReturningGuests(node: string, context: RunContext): readonly ReturningGuestNeeds[] {

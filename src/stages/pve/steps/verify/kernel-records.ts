@@ -1,7 +1,7 @@
 /** Records how each node fares on its new kernel, and names that kernel in the pauses that it may have caused. */
 import type { RunContext } from '../../../../engine/context/run-context.ts';
 import { getUnresponsiveHostName } from '../../../../engine/waiting/unresponsive-hosts.ts';
-import { getAcceptanceId } from '../../../../gates/admission/acceptance.ts';
+import { getAcceptanceId } from '../../../../gates/admission/acceptable-findings.ts';
 import {
   formatKernelRollbackAdvice,
   formatSuspectPackages,
@@ -19,7 +19,7 @@ import { valueOrDefault } from '../../../../model/query-result.ts';
 import { listAcceptedIds } from '../../../../model/run/acceptance.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { changeUpdateTrials, readUpdateTrials } from '../../discovery/kernels/update-trials.ts';
-import { findNewKernel } from '../../plan/reboot-reasons.ts';
+import { findNewKernel } from '../../plan/reboot/reboot-reasons.ts';
 import {
   advanceKernelRecord,
   findFailureCause,

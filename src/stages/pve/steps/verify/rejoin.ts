@@ -35,13 +35,13 @@ import {
   isGuestAutostartRunning,
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
-} from './recovery-checks.ts';
-import { judgeRecoveryProblems, type RecoveryProblem } from '../../../../gates/admission/acceptance.ts';
+} from './rejoin-checks.ts';
+import { judgeRecoveryProblems, type RecoveryProblem } from '../../../../gates/admission/acceptable-findings.ts';
 import { listAcceptedIds, type AcceptableFinding } from '../../../../model/run/acceptance.ts';
 import { protectReturningGuests } from '../../../../gates/drain/undrain.ts';
 import { listReturningGuests } from '../return/returning-guests.ts';
 import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts';
-import { explainStorageOutage, type StorageOutage } from '../../checks/nodes/storage-outage.ts';
+import { explainStorageOutage, type StorageOutage } from '../../preflight-checks/nodes/storage-outage.ts';
 import { listNodesWithout } from '../../../../config/node-settings.ts';
 import { resolveKernelLog } from '../../discovery/kernels/kernel-log.ts';
 import { posixQuote } from '../../../../model/text/posix-quote.ts';

@@ -2,7 +2,7 @@
 import { tryQuery } from '../../../../clients/core/query.ts';
 import { storageStatesQuery } from '../../../../clients/proxmox/storage-status.ts';
 import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
-import type { RecoveryProblem } from '../../../../gates/admission/acceptance.ts';
+import type { RecoveryProblem } from '../../../../gates/admission/acceptable-findings.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import { mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
 import { scriptSyntaxErrorQuery, webInterfaceScripts } from '../../clients/web-interface.ts';

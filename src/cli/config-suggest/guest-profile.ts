@@ -1,0 +1,86 @@
+/** Reads what decides the suggested settings of a guest. Nothing is changed. */
+import { optionalQuery, runQueries } from '../../clients/core/query.ts';
+import { listeningPortsQuery, osReleaseQuery, type OsRelease } from '../../clients/linux/os-facts.ts';
+import { applianceDetectionFilesQuery, detectVendorApplianceName } from '../../clients/linux/appliance-detection.ts';
+import { runningExecutablesQuery } from '../../clients/linux/processes.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { readWorkloads, workloadQueries } from '../../engine/health/read-workloads.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
+import { listKnownWorkloads } from '../../model/health/workload.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { ShellError } from '../../ports/shell.ts';
+import { fuseMountsQuery } from '../../stages/os-patching/clients/container-mounts.ts';
+import { findSystemRecipe, isHomeAssistantOs, suggestCommandSettings } from '../../stages/os-patching/machine/command-only.ts';
+import { findFreezeHazard } from '../../stages/os-patching/snapshots/freeze-hazard.ts';
+import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../../stages/os-patching/machine/machine.ts';
+import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
+import { findDataServer, type DataServer } from './database-detection.ts';
+import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
+
+export interface GuestProfile {
+  readonly guest: GuestFacts;
+  readonly isPatchable: boolean;
+  /** It is missing if the guest is stopped or cannot be entered. */
+  readonly inside?: {
+    readonly canSnapshot: boolean;
+    readonly mayHangIfFrozen: boolean;
+    readonly dataServer: DataServer | 'unknown' | undefined;
+    readonly appliance: string | undefined;
+    readonly recipe: RecipeSuggestion | undefined;
+  };
+}
+
+export function readGuestProfiles(
+  rows: readonly GuestListRow[],
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<readonly GuestProfile[]> {
+  const readProfile = async (guest: GuestFacts, { system, why }: GuestListRow): Promise<GuestProfile> => {
+    if (system === undefined) return { guest, isPatchable: false };
+    try {
+      return { guest, isPatchable: why === undefined, inside: await readInside(guest, cluster, runtime) };
+    } catch (error) {
+      if (!(error instanceof ShellError)) throw error;
+      return { guest, isPatchable: false };
+    }
+  };
+  const guests = valueOrDefault(cluster.guests, []);
+  return Promise.all(rows.flatMap((row) => guests.filter(({ vmid }) => vmid === row.vmid).map((guest) => readProfile(guest, row))));
+}
+
+async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Runtime): Promise<NonNullable<GuestProfile['inside']>> {
+  const machine = guestToMachine(guest, runtime.config);
+  const withSnapshot: MachineToPatch = { ...machine, settings: { ...machine.settings, snapshot: true } };
+  const hostShell = { shell: runtime.ports.shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
+  const { system, marks, executables, listeners, fuseMounts, ...first } = await runQueries(hostShell, {
+    ...workloadQueries,
+    system: osReleaseQuery,
+    marks: applianceDetectionFilesQuery,
+    executables: optionalQuery(runningExecutablesQuery),
+    listeners: listeningPortsQuery,
+    fuseMounts: fuseMountsQuery,
+  });
+  const reading = await readWorkloads(hostShell, first);
+  const workloads = listKnownWorkloads(reading).filter(({ state }) => state !== 'stopped');
+  const services = workloads.flatMap(({ kind, name }) => (kind === 'service' ? name : []));
+  const programs = [...workloads.map(({ name }) => name), ...valueOrDefault(executables, []).map((path) => path.replace(/.*\//, ''))];
+  // A container can have any name, so only the executables show what runs in it. BusyBox cannot list those.
+  const isComplete = reading.service.known && (executables.known || (reading.container.known && reading.container.value.length === 0));
+  const freezeHazard = await findFreezeHazard(guest, valueOrDefault(fuseMounts, []), ['snapshot', true], cluster, runtime);
+  return {
+    canSnapshot: (await findSnapshotObstacle(withSnapshot, cluster, runtime)) === undefined,
+    mayHangIfFrozen: freezeHazard !== undefined,
+    dataServer: findDataServer(programs, valueOrDefault(listeners, [])) ?? (isComplete ? undefined : 'unknown'),
+    appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
+    recipe:
+      (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
+      findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0),
+  };
+}
+
+function suggestSystemRecipe(machine: MachineToPatch, system: OsRelease): RecipeSuggestion | undefined {
+  if (findSystemRecipe(system) === undefined) return undefined;
+  const settings = ['upgrade: command', ...suggestCommandSettings(machine, system)];
+  return isHomeAssistantOs(system) ? { settings, note: 'untested on the real system' } : { settings };
+}

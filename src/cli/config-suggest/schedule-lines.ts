@@ -1,0 +1,73 @@
+/** Suggests the schedules of docs/recommended.md, at hours that avoid the owner's backup jobs. */
+import { isSetInConfigFile } from '../../config/source.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { formatBackupJob, type BackupJob } from '../../model/guests/backup-job.ts';
+import { isHaManagedGuest } from '../../model/migration/evacuation-method.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { createWallClock } from '../../model/time/time-zone.ts';
+import type { SiteFacts } from './snapshot-or-backup.ts';
+import { formatComment, formatEntry, formatSection } from './yaml-text.ts';
+
+const preferredHours = [3, 2, 4, 1, 5, 0, 6, 23, 7];
+const assumedBackupHours = 2;
+
+/** Suggests nothing if the owner has already said when runs may happen. */
+export function suggestSchedules({ cluster, config, jobs }: SiteFacts, patchesGuests: boolean): readonly string[] {
+  if (['schedule', 'schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]))) return [];
+  const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
+  const { hour, isClear } = chooseStartHour(jobs, 1 + windowHours, config.time_zone);
+  const [night, opens, closes] = [hour, hour + 1, hour + 1 + windowHours].map((one) => `${`${one % 24}`.padStart(2, '0')}:00`);
+  const isFirm = hasHaOnSharedStorage(cluster);
+  const limits = isFirm && !isSetInConfigFile(config, ['upgrade']) ? ['upgrade: security'] : [];
+  const nightly = [
+    `# Guests get their ${limits.length > 0 ? 'security ' : ''}updates every night, and restart if those need it.`,
+    formatEntry('nightly', [`schedule: [daily ${night}]`, 'stages: [guests]', ...limits]),
+  ];
+  const jobList = formatShortList(jobs.map(formatBackupJob));
+  return formatSection('schedules', [
+    ...(jobs.length === 0 ? [] : formatComment(`${isClear ? 'These times avoid' : 'Runs wait for'} your backup jobs: ${jobList}.`)),
+    ...(patchesGuests ? nightly : []),
+    '# This run patches everything, and reboots the nodes that need it.',
+    ...(isFirm ? ['# To approve its plan first, or to restart databases only then, see docs/recommended.md.'] : []),
+    formatEntry(isFirm ? 'monthly' : 'weekly', [
+      `schedule: [${isFirm ? 'first sunday' : 'sun'} ${opens}]`,
+      `windows: [sun ${opens}-${closes}]`,
+    ]),
+  ]);
+}
+
+function hasHaOnSharedStorage(cluster: ClusterState): boolean {
+  const shared = new Set(valueOrDefault(cluster.storages, []).flatMap((row) => (row.shared ? row.storage : [])));
+  return valueOrDefault(cluster.guests, []).some(
+    (guest) =>
+      isHaManagedGuest(guest, cluster) &&
+      guest.config.known &&
+      guest.config.value.volumes.some(({ use, storage = '' }) => use === 'disk' && shared.has(storage)),
+  );
+}
+
+/** Chooses the start of `lengthHours` that meet the fewest backups. Every job counts as daily, because the nightly run is. */
+export function chooseStartHour(
+  jobs: readonly Pick<BackupJob, 'schedule' | 'nextRunAtMs'>[],
+  lengthHours: number,
+  timeZone: string,
+): { readonly hour: number; readonly isClear: boolean } {
+  const starts = jobs.flatMap((job) => listStartHours(job, timeZone));
+  const hoursBetween = (from: number, to: number): number => (((to - from) % 24) + 24) % 24;
+  const conflicts = preferredHours.map(
+    (hour) => starts.filter((start) => hoursBetween(hour, start) < lengthHours || hoursBetween(start, hour) < assumedBackupHours).length,
+  );
+  const fewest = Math.min(...conflicts);
+  return { hour: preferredHours[conflicts.indexOf(fewest)] ?? 0, isClear: fewest === 0 };
+}
+
+/** Proxmox VE reports only a job's next start. A list such as `2,22:30` gives the others, and any other repetition counts as hourly. */
+function listStartHours({ schedule, nextRunAtMs }: Pick<BackupJob, 'schedule' | 'nextRunAtMs'>, timeZone: string): readonly number[] {
+  const next = (createWallClock(timeZone)(nextRunAtMs) % 1440) / 60;
+  const time = schedule.split(/\s+/).find((word) => /:|^\*\/\d+$|^(hour|minute)ly$/.test(word)) ?? '0';
+  const hours = (time.split(':')[0] ?? '').split(',').map(Number);
+  if (hours.some(Number.isNaN)) return Array.from({ length: 24 }, (_, hour) => hour);
+  const nextOnNode = Math.floor((createWallClock('local')(nextRunAtMs) % 1440) / 60);
+  return hours.length === 1 ? [next] : hours.map((hour) => next + hour - nextOnNode);
+}

@@ -1,0 +1,114 @@
+/**
+ * Builds the output of `proxroll config suggest`. It has only what the configuration lacks, and is meant to be appended: the owner's
+ * settings and comments then stay as they are, and their secrets are never printed.
+ */
+import { formatConfigProblem, parseConfigText } from '../../config/load.ts';
+import { listSelectingKeys } from '../../config/guest-patching.ts';
+import type { Config } from '../../config/schema.ts';
+import { isSetInConfigFile } from '../../config/source.ts';
+import { readBackupJobs } from '../../engine/backup-jobs/backup-jobs.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { GuestFacts, GuestListRow } from '../../model/guests/guest.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { BackupJob } from '../../model/guests/backup-job.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { CommandRefusedError } from '../errors/errors.ts';
+import { risksData } from './database-rollback-risk.ts';
+import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
+import { readGuestProfiles } from './guest-profile.ts';
+import type { SiteFacts } from './snapshot-or-backup.ts';
+import { suggestSchedules } from './schedule-lines.ts';
+import { formatSection } from './yaml-text.ts';
+import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
+import { cmd } from '../../model/text/rich-text.ts';
+
+export interface ConfigFileText {
+  readonly file: string;
+  readonly text: string;
+}
+
+export interface ConfigSuggestion {
+  /** The text to append. It is empty if there is nothing to suggest. */
+  readonly addition: string;
+  /** What would still prevent a run or a reboot. */
+  readonly obstacles: readonly Finding[];
+  /** The databases and similar servers that would still be rolled back automatically. */
+  readonly guestsAtRisk: readonly GuestFacts[];
+}
+
+type Paragraph = readonly string[];
+
+/** @throws CommandRefusedError if the cluster cannot be read, or the file is written in a way that allows no additions. */
+export async function suggestConfig(runtime: Runtime, existing: ConfigFileText): Promise<ConfigSuggestion> {
+  const { config } = runtime;
+  const cluster = await discoverCluster(runtime);
+  const jobs = await readJobs(cluster, runtime);
+  for (const fact of [cluster.guests, cluster.storages, jobs])
+    if (!fact.known)
+      throw new CommandRefusedError('nothing was suggested, because the cluster cannot be read', fact.why, cmd`proxroll check`);
+  const site: SiteFacts = { cluster, config, jobs: valueOrDefault(jobs, []) };
+  const profiles = await readGuestProfiles(await listGuestUpdateStatuses(runtime, cluster, []), cluster, runtime);
+  const guests = formatSection('guests', [...suggestPolicy(config), ...formatSection('patch', suggestAllGuests(profiles, site))]);
+  const patchesGuests = listSelectingKeys(parseWithAddition(existing, [guests])).length > 0;
+  const paragraphs = [suggestRestarts(config), guests, suggestSchedules(site, patchesGuests)];
+  for (;;) {
+    const suggested = parseWithAddition(existing, paragraphs);
+    // What discovery reads depends on the policies.
+    const observed = await discoverCluster({ ...runtime, config: suggested });
+    const obstacles = listObstacles(observed, suggested);
+    const lines = suggestAgainstObstacle(obstacles, observed, suggested);
+    if (lines === undefined) {
+      const guestsAtRisk = profiles.filter((profile) => risksData(profile, suggested)).map(({ guest }) => guest);
+      return { addition: formatAddition(paragraphs), obstacles, guestsAtRisk };
+    }
+    paragraphs.push(lines);
+  }
+}
+
+/** Returns the lines below `guests.patch` for those of the listed guests that are not patched yet. */
+export async function suggestGuestLines(
+  rows: readonly GuestListRow[],
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<readonly string[]> {
+  const wanted = rows.filter(({ named, why }) => !named && why === undefined);
+  if (wanted.length === 0) return [];
+  // Here the jobs only rank the backup storages.
+  const jobs = valueOrDefault(await readJobs(cluster, runtime), []);
+  return suggestSingleGuests(await readGuestProfiles(wanted, cluster, runtime), { cluster, config: runtime.config, jobs });
+}
+
+function readJobs(cluster: ClusterState, runtime: Runtime): Promise<QueryResult<readonly BackupJob[]>> {
+  return cluster.mayHaveBackupJobs === true ? readBackupJobs(cluster, runtime) : Promise.resolve(knownValue([]));
+}
+
+function suggestRestarts(config: Config): Paragraph {
+  if (isSetInConfigFile(config, ['restart_for_fixes'])) return [];
+  return ['# A node also reboots if a security fix, such as one of OpenSSL, has no effect otherwise.', 'restart_for_fixes: all'];
+}
+
+function suggestPolicy(config: Config): Paragraph {
+  if (isSetInConfigFile(config, ['guests', 'policy', 'all']) || config.guests.policy['all'] !== undefined) return [];
+  return ['# Guests that cannot move to another node are shut down while theirs reboots.', 'policy: { all: migrate-or-shutdown }'];
+}
+
+/** The text begins with a line break, because the file may not end with one. */
+function formatAddition(paragraphs: readonly Paragraph[]): string {
+  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
+  return texts.length === 0
+    ? ''
+    : `\n${['# Suggested by "proxroll config suggest", in addition to any existing settings.', ...texts].join('\n\n')}\n`;
+}
+
+function parseWithAddition({ file, text }: ConfigFileText, paragraphs: readonly Paragraph[]): Config {
+  const loaded = parseConfigText(`${text}${formatAddition(paragraphs)}`, file);
+  if ('config' in loaded) return loaded.config;
+  throw new CommandRefusedError(
+    `nothing was suggested, because the lines could not be appended to ${file}`,
+    loaded.problems.slice(0, 1).map(formatConfigProblem).join(''),
+    'write each top-level key at the start of a line of its own, and use no YAML anchors for whole sections',
+  );
+}

@@ -1,0 +1,75 @@
+/** Decides once, while planning, whether a guest gets a snapshot, a backup or neither before its software changes. */
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import type { MachineIdentity } from '../../../gates/disruption/dependencies.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import type { PlannedBackup } from '../../../model/plan/step.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { planBackup } from '../backup/plan-backup.ts';
+import { findFreezeHazard } from '../snapshots/freeze-hazard.ts';
+import type { PatchableMachineInspection } from '../inspection/inspection.ts';
+import type { MachineToPatch } from '../machine/machine.ts';
+import { findSnapshotObstacle } from '../snapshots/snapshot-support.ts';
+import { readZfsSnapshots } from '../storage/zfs-volumes.ts';
+import { hasExternalSnapshots } from '../../../gates/rollback/zfs-rollback.ts';
+import { listGuestStorages } from '../storage/read-pools.ts';
+import { findSnapshotSpaceShortage } from '../storage/snapshot-space.ts';
+import { readUpgradeWriteBytes } from '../storage/upgrade-writes.ts';
+import { findEarlierSnapshotShortage } from '../snapshots/snapshot-shortage.ts';
+import type { MachineRecord } from '../../../model/records/machine-record.ts';
+import { findCopyPileUp } from '../retention/retention-policy.ts';
+
+export interface Protection {
+  readonly snapshot: boolean;
+  /** Why the guest goes without the snapshot that its settings ask for. */
+  readonly withoutSnapshot?: string;
+  /** True if another tool snapshots the guest's ZFS volumes, which can prevent a rollback. */
+  readonly hasExternalSnapshots?: boolean;
+  readonly backup?: PlannedBackup;
+}
+
+/** Returns the reason to skip the guest if it cannot have the protection that its settings require. */
+export async function chooseProtection(
+  machine: MachineToPatch,
+  identity: MachineIdentity,
+  { fuseMounts, tool, pending }: Pick<PatchableMachineInspection, 'fuseMounts' | 'tool' | 'pending'>,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+  record?: MachineRecord,
+): Promise<Protection | SkipReason> {
+  const { guest, settings } = machine;
+  if (guest === undefined) return { snapshot: false };
+  if (guest.kind === 'lxc' && !fuseMounts.known && (settings.snapshot !== false || typeof settings.backup === 'string'))
+    return { why: `cannot tell whether it is safe to freeze: ${fuseMounts.why}`, remedy: 'check that /proc is mounted in the guest' };
+  const mounts = valueOrDefault(fuseMounts, []);
+  // An upgrade whose size cannot be read is left to the check of the pool's free space.
+  const readWriteBytes = async (): Promise<number> =>
+    valueOrDefault(await readUpgradeWriteBytes({ tool, pending }, guest, cluster, runtime), 0);
+  const obstacle =
+    (await findSnapshotObstacle(machine, cluster, runtime)) ??
+    (await findFreezeHazard(guest, mounts, ['snapshot', settings.snapshot], cluster, runtime)) ??
+    (settings.snapshot === false ? undefined : await findSnapshotSpaceShortage(guest, cluster, runtime, readWriteBytes)) ??
+    findSnapshotPileUp(machine, record) ??
+    (typeof settings.backup === 'string' ? await findEarlierSnapshotShortage(record, runtime.ports.store) : undefined);
+  if (settings.snapshot !== false && obstacle === undefined)
+    return {
+      snapshot: true,
+      hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, listGuestStorages(guest, cluster, runtime.ports.shell))),
+    };
+  const unprotected = { snapshot: false, ...omitUndefined({ withoutSnapshot: obstacle?.why }) };
+  if (typeof settings.backup !== 'string') return obstacle === undefined || settings.snapshot === 'if-possible' ? unprotected : obstacle;
+  const backup =
+    (await findFreezeHazard(guest, mounts, ['backup', settings.backup], cluster, runtime)) ??
+    (await planBackup(guest, identity, settings.backup, cluster, runtime));
+  return 'why' in backup ? backup : { ...unprotected, backup };
+}
+
+/** A guest that has no alternative keeps its snapshot in the plan, and its turn reports the pile-up. */
+function findSnapshotPileUp({ guest, settings }: MachineToPatch, record: MachineRecord | undefined): SkipReason | undefined {
+  const hasAlternative = settings.snapshot === 'if-possible' || (settings.snapshot !== false && typeof settings.backup === 'string');
+  if (!hasAlternative || guest?.config.known !== true) return undefined;
+  const { snapshots = [] } = guest.config.value;
+  const existing = record?.copies?.filter(({ name = '' }) => snapshots.includes(name)) ?? [];
+  return findCopyPileUp(existing, undefined) && { why: 'its earlier snapshots cannot be deleted' };
+}
