@@ -7,12 +7,10 @@ import { decodeInventory, serializeInventory } from './inventory-format.ts';
 import { fitInventory, inventoryLimits } from './inventory-limits.ts';
 import { restoreCommands } from '../../model/text/command-ranges.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import type { StoredInventory } from '../../model/inventory/stored-inventory.ts';
 
 /** The file has a folder of its own, because the web UI is given access to whole folders. */
 export const inventoryPath = 'inventory/inventory.json';
-
-/** If it is unknown, `explanation` is its `why` with the command marked. */
-export type StoredInventory = QueryResult<Inventory> & { readonly explanation?: RichText };
 
 const refreshHint = rich`run: ${cmd`proxroll updates --refresh`}`;
 

@@ -10,7 +10,7 @@ import {
   type UpdateCounts,
 } from '../../model/inventory/status.ts';
 import { describeWorsening } from '../../model/inventory/worsening.ts';
-import type { StoredInventory } from '../../engine/inventory/inventory-file.ts';
+import type { StoredInventory } from '../../model/inventory/stored-inventory.ts';
 import { formatDuration, formatShortList, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { formatTable, type TextTableColumn } from '../terminal/table.ts';
