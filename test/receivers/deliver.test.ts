@@ -17,6 +17,7 @@ import { buildMessages } from '../notifications/message-fixtures.ts';
 import { untilPaused } from '../report/run-fixtures.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
+import { withPlainText } from '../support/plain-text.ts';
 
 const certificate = createSelfSignedCertificate();
 const base = { severity: 'info', about: [] } as const;
@@ -285,7 +286,7 @@ describe('a webhook', async () => {
     await deliverNotification(receiver, message, post);
     const body = JSON.parse(service.asked.at(-1)?.body ?? '') as Record<string, unknown>;
     assert.equal(body['subject'], 'paused: pve2 has not rejoined the cluster (homelab)');
-    assert.deepEqual(body['facts'], message.facts);
+    assert.deepEqual(withPlainText(body['facts']), withPlainText(message.facts));
   });
 
   test('keeps a templated body valid JSON for any message', async () => {

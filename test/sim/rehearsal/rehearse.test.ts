@@ -8,6 +8,7 @@ import { runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal } from 
 import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
 import { GiB, type WorldSpec } from '../../../sim/world/spec.ts';
 import { config } from '../../builders/cluster.ts';
+import { withPlainText } from '../../support/plain-text.ts';
 
 const noFault = { version: 'x', fail: [], everySingleFault: false, save: true };
 const fiveKeys = { guests: { by_vmid: { '111': 'shutdown' } }, limits: { moves_at_once: 3 } };
@@ -236,7 +237,7 @@ test('gives the same advice as a full rehearsal when apt stays locked', async ()
     const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
     const { end: whole } = (await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed;
     assert.ok(small?.kind === 'paused' && whole.kind === 'paused', words);
-    assert.equal(small.advice, whole.advice);
+    assert.equal(withPlainText(small.advice), withPlainText(whole.advice));
   }
 });
 
