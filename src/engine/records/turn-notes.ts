@@ -21,16 +21,30 @@ export function divideNotes(
   const own = notes.filter((note) => !ofCopies.includes(note));
   const advised = own.find(({ advice }) => advice !== undefined);
   const causeCount = advised === undefined ? own.length : own.indexOf(advised) + 1;
+  const later = own.slice(causeCount);
   return {
     code: own[0]?.code,
-    cause: joinClauses(own.slice(0, causeCount).map(formatCauseWithoutAdvice)),
-    advice: own.slice(causeCount).reduce(appendNote, toAdviceSteps(advised?.advice ?? fallbackAdvice)),
+    cause: joinClauses([...own.slice(0, causeCount), ...later.filter((note) => !isOption(note))].map(formatCauseWithoutAdvice)),
+    advice: later.reduce(
+      (steps, note) => (isOption(note) ? appendNote(steps, note) : [...steps, ...listLaterSteps(note)]),
+      toAdviceSteps(advised?.advice ?? fallbackAdvice),
+    ),
     copies: copies.map((copy) => {
       // The evidence is the age that a snapshot had when its guest failed, which a problem outlasts.
       const lasting = ofCopies.filter((note) => note.copy === copy.name).map(({ evidence: _age, ...note }) => note);
       return lasting.length === 0 ? copy : { advice: lasting.flatMap((note) => appendNote([], note)), ...copy };
     }),
   };
+}
+
+/** Such a note explains a choice that the reader has. Any other is a finding, which may quote the machine and belongs to the cause. */
+function isOption({ code }: Cause): boolean {
+  return code === 'copy.kept' || code === 'copy.unusable' || code === 'version.rejected';
+}
+
+/** Without an introduction, a command would look like part of the previous step. */
+function listLaterSteps({ advice = '' }: Cause): readonly AdviceStep[] {
+  return toAdviceSteps(advice).map((step, index) => (index === 0 && step.text === '' ? { ...step, text: 'then' } : step));
 }
 
 /** Only the note's advice can add a command. The rest of it continues the last step, unless that ends with a command. */

@@ -111,7 +111,11 @@ function listCopyAdvice(copy: GuestCopy): readonly AdviceStep[] {
 
 /** An upgrade that fails and leaves damage opens two problems with the same text. A reader needs only the first. */
 export function omitRepeatedProblems(problems: readonly MachineProblem[]): readonly MachineProblem[] {
-  return problems.filter(
-    (problem) => problem === problems.find(({ machine, summary }) => machine === problem.machine && summary === problem.summary),
-  );
+  return problems.filter((problem) => problem === problems.find((first) => isRepetition(problem, first)));
+}
+
+/** If the failure recurs, one of the two texts may end with further notes. */
+function isRepetition({ machine, kind, summary }: MachineProblem, first: MachineProblem): boolean {
+  const hasSameStart = summary.startsWith(`${first.summary}; `) || first.summary.startsWith(`${summary}; `);
+  return machine === first.machine && (summary === first.summary || (kind === 'failure' && first.kind === 'damage' && hasSameStart));
 }
