@@ -7,7 +7,7 @@ export const sourceWords: string = `
 /ceph /ceph-daemon /certificate.pem /class /cluster /cluster/backup /cluster/config/qdevice /cluster/firewall/ipset
 /cluster/ha/resources /cluster/ha/status/manager_status /cluster/options /cluster/resources /cluster/tasks /containers/storage
 /content /dev /dev/disk/by-id /dev/disk/by-id/dm-uuid-mpath /dev/disk/by-label /dev/disk/by-partlabel /dev/disk/by-partuuid
-/dev/disk/by-uuid /dev/hwrng /dev/null /dev/stdin /devices/virtual /dists /doing.json /drain /dump /etc /etc/apache2
+/dev/disk/by-uuid /dev/hwrng /dev/null /dev/stdin /devices/virtual /dists /dm/name /doing.json /drain /dump /etc /etc/apache2
 /etc/apk/repositories /etc/apt /etc/apt/apt.conf.d /etc/apt/keyrings /etc/apt/mirrors /etc/apt/preferences.d /etc/apt/sources.list
 /etc/apt/sources.list.d /etc/apt/sources.list.d/pve-enterprise.sources /etc/apt/trusted.gpg /etc/apt/trusted.gpg.d /etc/caddy
 /etc/corosync/corosync.conf /etc/cron /etc/crontab /etc/default /etc/default/grub /etc/fstab /etc/hosts /etc/init.d
@@ -33,12 +33,12 @@ export const sourceWords: string = `
 /run/proxroll-apt /run/proxroll-hook /run/qemu-server /run/reboot-required /run/reboot-required.pkgs
 /run/systemd/shutdown/scheduled /run/systemd/system /run/user /s /sbin /sbin/init /security /snap /srv /ssh_known_hosts
 /status/datastore-usage /storage /sys /sys/block/sd /sys/bus/pci/devices/0000 /sys/class/net /sys/class/watchdog/watchdog0
-/sys/devices/virtual/nvme-fabrics/ctl /sys/firmware/efi/efivars /sys/kernel/kexec_loaded /sys/kernel/security/lockdown /sys/module
-/systemd/system /tasks /tmp /tmp/proxroll-apt-trial.xxxxxxxx /tokens /upgrade /upload /usr /usr/bin /usr/bin/midclt /usr/bin/node
-/usr/bin/pmgconfig /usr/bin/proxroll /usr/bin/pveversion /usr/bin/unattended-upgrade /usr/bin/update /usr/lib/modules
-/usr/lib/systemd/system /usr/lib/sysusers.d/proxroll.conf /usr/local /usr/local/bin /usr/local/bin/proxroll
-/usr/local/lib/python3.11 /usr/local/lib/python3.11/dist-packages /usr/local/lib/systemd/network /usr/local/sbin /usr/sbin
-/usr/sbin/omv-salt /usr/sbin/proxmox-backup-manager /usr/sbin/qemu-ga /usr/sbin/sendmail
+/sys/dev/block /sys/devices/virtual/nvme-fabrics/ctl /sys/firmware/efi/efivars /sys/kernel/kexec_loaded
+/sys/kernel/security/lockdown /sys/module /systemd/system /tasks /tmp /tmp/proxroll-apt-trial.xxxxxxxx /tokens /upgrade /upload
+/usr /usr/bin /usr/bin/midclt /usr/bin/node /usr/bin/pmgconfig /usr/bin/proxroll /usr/bin/pveversion /usr/bin/unattended-upgrade
+/usr/bin/update /usr/lib/modules /usr/lib/systemd/system /usr/lib/sysusers.d/proxroll.conf /usr/local /usr/local/bin
+/usr/local/bin/proxroll /usr/local/lib/python3.11 /usr/local/lib/python3.11/dist-packages /usr/local/lib/systemd/network
+/usr/local/sbin /usr/sbin /usr/sbin/omv-salt /usr/sbin/proxmox-backup-manager /usr/sbin/qemu-ga /usr/sbin/sendmail
 /usr/share/bash-completion/completions/proxroll /usr/share/distro-info /usr/share/doc/proxroll/examples/config.yaml
 /usr/share/doc/proxroll/examples/household.yaml /usr/share/javascript/proxmox-widget-toolkit/proxmoxlib.js
 /usr/share/keyrings/proxmox-archive-keyring.gpg /usr/share/kvm /usr/share/man/man5/proxroll-config.5.gz
@@ -51,23 +51,23 @@ export const sourceWords: string = `
 /var/lib/prometheus/node-exporter /var/lib/proxroll /var/lib/proxroll-update /var/lib/proxroll/certificates /var/lib/proxroll/runs
 /var/lib/proxroll/update-trials.json /var/lib/ucf/hashfile /var/lib/vz /var/lib/vz/snippets /var/log/messages
 /var/log/pve/tasks/active /var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump /var/run/qemu-server
-/var/spool/cron/crontabs /var/tmp /version /vmlinuz a a-z a-za-z a-za-z0-9 a-zd a2enconf a2enmod abandoned able abort aborted
-about above abrupt absent accept accept_quorum_loss acceptable accepted accepting accepts access according account accuracysec
-acquire across action actions activate activating activation active active+clean activeentertimestamp activestate actual actually
-add added added-hook added-steps added-work addext adding addition addr address addresses adds admin administrator admission admit
-admit-guests admitted adopt adopted adoption advance advanced advice advises affect affected affinity after after-context
-after-cut after-nodes after-service after-web-server after_first_node afterwards again against age age-unknown agent agent-device
-ago agree ahead ahosts alarm alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token
-alertmanager.wait_for alertname alerts all all-except allow allow-downgrades allow-insecure allow-releaseinfo-change
-allow_removals allowed-nodes allows allowunauthenticated alone alongside alpine already already-there alrm also alter alternative
-although always ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
-ansi_colors_disabled answer answered answering answers any any-plan anything anyway apache apart api api.err.devicebusy
-api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-refresh apk-upgrade appear
-appeared appears application applications applied applies apply applychanges applying approval approve approved approved-plans
-approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-status apt.conf apt_config
-arch architecture archive archive-space archive_prefix archives are args argument arguments argv arm arm-ha arm-wake-timer around
-array arrive arrived as ask asked asked-by askedatms asks assert assign assistant assume-yes assumeno async at at-once at-work
-atms attached attempt attempts attention attributes audit auth auth_insecure auth_insecure_client_key_type
+/var/spool/cron/crontabs /var/tmp /version /vmlinuz a a-z a-za-z a-za-z0-9 a-zd a2enconf a2enmod abandon abandoned able abort
+aborted about above abrupt absent accept accept_quorum_loss acceptable accepted accepting accepts access according account
+accuracysec acquire across action actions activate activating activation active active+clean activeentertimestamp activestate
+actual actually add added added-hook added-steps added-work addext adding addition addr address addresses adds admin administrator
+admission admit admit-guests admitted adopt adopted adoption advance advanced advice advises affect affected affinity after
+after-context after-cut after-nodes after-service after-web-server after_first_node afterwards again against age age-unknown agent
+agent-device ago agree ahead ahosts alarm alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences
+alertmanager.token alertmanager.wait_for alertname alerts all all-except alloc allow allow-downgrades allow-insecure
+allow-releaseinfo-change allow_removals allowed-nodes allows allowunauthenticated alone alongside alpine already already-there
+alrm also alter alternative although always ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce
+announced announces another ansi_colors_disabled answer answered answering answers any any-plan anything anyway apache apart api
+api.err.devicebusy api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-refresh
+apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval approve approved
+approved-plans approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-status
+apt.conf apt_config arch architecture archive archive-space archive_prefix archives are args argument arguments argv arm arm-ha
+arm-wake-timer around array arrive arrived as ask asked asked-by askedatms asks assert assign assistant assume-yes assumeno async
+at at-once at-work atms attached attempt attempts attention attributes audit auth auth_insecure auth_insecure_client_key_type
 auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed auth_insecure_keys_creatable
 auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets authentication authority
 authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-restart auto-submitted autoclean autofs automatic
@@ -75,94 +75,95 @@ automatically automount autoremove autostart avail available avoid avoids await 
 back backed background backing backports backup backup-server backups backups.newest bacula bacula-director bad balancer
 balancer-off balancer-on balancer.failed balancers balloon base base-files base-time base64 based baseline bash basic
 basicconstraints batch be bearer became because become becomes been before before-debian before-node before-nodes began begin
-begin-disruption beginning begins begun behind being belong belongs below beside besides best between beyond-rollback bin binaries
-binary bind bind-mount bios bits blk block block-size blocked blocker blocking-ha-resources blocks bluefs_spillover
-bluestore_bluefs_oversized bluestore_disk_size_mismatch bluestore_free_fragmentation bluestore_legacy_statfs
+begin-disruption begin-rollback beginning begins begun behind being belong belongs below beside besides best between
+beyond-rollback bin binaries binary bind bind-mount bios bits blk block block-size blocked blocker blocking-ha-resources blocks
+bluefs_spillover bluestore_bluefs_oversized bluestore_disk_size_mismatch bluestore_free_fragmentation bluestore_legacy_statfs
 bluestore_no_compression bluestore_no_per_pg_omap bluestore_no_per_pool_omap bluestore_slow_op_alert bmessage bold bond bookmark
 bookmarks bookworm boolean boot boot-facts boot-loader boot-partitions boot-space bootable bootable.known bootable.value
 bootablekernels bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootshares bootstrap borrowed
 both boundary boundby bpo bpo12 break breaks brick bricks bridge bridges briefly bring bringing brings broader broke broken
 broken-repository brokenrepositories bs btime btrfs btrfs-complete btrfs-error-free bug build buildkernelfacts buildrestoreoptions
-builds built built-in bullseye bundle bus busctl buster busy but by byte byte-order bytes c c.utf-8 c_min ca cabling cacert cache
-cakey calendar calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried
-cancel cancel-operation cancellation cancelled cancelrequestederror cannot capacity capture-output card carried carries carry case
-cat catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd ceph-quincy
-ceph-reef ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup change
-change.made change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing chapter
-character characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process chmod choice
-choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning cleanly clear
-clear-groups cleared clears client client-authentication client-timeout clients clients-since-snapshot clipboard clock clocks
-clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-network cluster.fw cluster.held
+builds built built-in bullseye bundle bus busctl buster busy but by by-repository byte byte-order bytes c c.utf-8 c_min ca cabling
+cacert cache cakey calendar calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed
+canary.not-tried cancel cancel-operation cancellation cancelled cancelrequestederror cannot capacity capture-output card carried
+carries carry case cat catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd
+ceph-quincy ceph-reef ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup
+change change.made change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing
+chapter character characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process
+chmod choice choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning
+cleanly clear clear-groups cleared clears client client-authentication client-timeout clients clients-since-snapshot clipboard
+clock clocks clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-network cluster.fw cluster.held
 cluster.unready cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation collect collection
-collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror commands
-commandtimeoutsms.file commas common community community-script community-scripts compare compared compares compareversions
-comparing complete completed completes completion completions component components compose compress concat conf config
-config-files config-names config.image config.yaml config_version configs configuration configure configured configuredlinks
-configuredname configuring confirm confirmed confirming conflict conflicting conflicts connect connect-timeout connected
-connecting connection connections consider considers console consoles const consumers-stopped cont contact contain container
-containers contains content content-dirs content-disposition content-type continue continues contradicts control controller
-convenient convert copied copies copy copy-web-certificate copy.checked copy_extensions copying cores corosync corosync-cfgtool
-corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly
-corrupt could count counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create
-created created-by creates createtxg createunparsableoutputerror creation credentials crit critical crm-command cron crs crypto
-cryptsetup csv ct ctime curl current currently custom cut cve cves cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
-daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw database databases
-datacenter datacenter.cfg datallowconn datastore datastore.prune datastores datcollate datcollversion date dates datname day days
-db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest
-deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring
-debian-based debian_frontend debug debuglevel decide decide-again decides decision decisions declared declined deep default
-defaults defined degraded degraded-pool del delay delayed delete deleted deletes deleting delivered delnode delsnapshot demo deny
-departure depend dependant dependants dependencies dependency depends deploy described describes description despite destroy
-destroyed destructive detached detail details detected determine determined device device-roles device-stats devices devmgr df did
-die diff differ differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg
-dirid disable disabled disables disabling disagree disarm disarmed discard discarded disconnected disconnects discord discovery
-discovery_portal disk disk-migration diskfullerror diskless disks disrupt disruption disrupts dist dist-upgrade distro-info-data
-disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker docker-compose docs documentation does doing domain done
-doors doubt doubtful dovecot dovecot-core down downgrade downgraded download download-only downloaded downloading downloads
-downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query drain drain.deadline drain.no-target drain.refused drained
-draining drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain
-dropped-hook dry dry-run dsa due duke dumb dump duplicate durations during dynamic e eacces each earlier early earned ec
-ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi egg
-eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en en-gb
-enable enabled enabled-runtime enabling encrypted end end-of-support ended ending ends enforcing enlarge enoent enotdir enough
-enrolled ensurepip enter entering enterprise entries entry entrypoint env environment environments eof eol eol-lts eol-server
-epoch epochnum eq eqs equals err err-data err-truncated error error-on errors esac essential established estimate estimated esxi
-etc ether etimes evacuate evacuated evacuating eval even event events ever every everything evidence exactly example exceed
-exceeded exceeds except exclude exclude-dir exclude-path excluded excludedpaths excludes exclusion exe exec execcondition
-execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes executing exist exists exit
-exitcode exited expand expands expect expected expects expire expired expires explain export exporter exporter-flag
-exporter_build_info exporters exposes ext4 extendedkeyusage extension extensions external extfile extra extra-time f f6
-f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-service
-failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback falls false far
-faster fat fault faults feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer
-fewest fi figures file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems
-filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished
-finishes fired firewall firing firmware first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing
-flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids
-force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable
-foresee foreseen forgets forgotten forky form-data form-string format found found-done four fourth fragmentpath free free-space
-freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function
-further fuse g g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost
-gi gib git give give-up give_up given gives giving glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going
-gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub
-grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off
-guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported
-guest-left guest-locks guest-moved guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving
-guest.lost guest.stays guest.unresponsive guestlisterror guests guests-after guests.canaries guests.patch guests.policy
-guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-ignored ha-leaving ha-maintenance ha-managed
-ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended
-ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand handing handler handling handover handshake hang
-hangs haos happen happened happening happens hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted
-hassos have he head header headers heading heading.replace headline heal healed healing heals health health_err health_ok
-health_warn healthchecks healthy held held-packages held-up help here hex hibernated hidden high history hit hold hold_paths
-holder holds home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop
-host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests
-hostshell hour hours household.yaml how hp hrs http httprequesterror https hugepages hung hup i i386 i915 id id_ed25519 id_like
-id_net_name identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
+collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror
+commandranges commands commandtimeoutsms.file commas common community community-script community-scripts compare compared compares
+compareversions comparing complete complete-handover completed completes completion completions component components compose
+compress concat conf config config-files config-names config.image config.yaml config_version configs configuration configure
+configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting conflicts connect
+connect-timeout connected connecting connection connections consider considers console consoles const consumers-stopped cont
+contact contain container containers contains content content-dirs content-disposition content-type continue continues contradicts
+control controller convenient convert copied copies copy copy-web-certificate copy.checked copy.kept copy.unusable copy_extensions
+copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool
+corosync.conf corosynclinks correct correctly corrupt could count counted counters counting counts cover covers cp cpu cpus
+cputype crash crashed crashes crashing create created created-by creates createtxg createunparsableoutputerror creation
+credentials crit critical crm-command cron crs crypto cryptsetup csv ct ctime curl current currently custom cut cve cves cyan
+cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err daemon_old_version daemons daily damage damaged
+dashboard_debug data data-raw database databases datacenter datacenter.cfg datallowconn datastore datastore.prune datastores
+datcollate datcollversion date dates datname day days db dbus dbus-broker dc dd deactivate_proxlb deactivate_rebalance
+deactivating dead_hosts deadline deadlines.drain deadlines.guest deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
+debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decides
+decision decisions declared declined deep default defaults defined degraded degraded-pool del delay delayed delete deleted deletes
+deleting delivered delnode delsnapshot demo deny departure depend dependant dependants dependencies dependency depends deploy
+described describes description despite destroy destroyed destructive detached detail details detected determine determined device
+device-roles device-stats devices devmgr df did die diff differ differences different differing differs digest digitalsignature
+dim dir direct directly directory directory.cfg dirid disable disabled disables disabling disagree disarm disarmed discard
+discarded disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks disrupt
+disruption disrupts dist dist-upgrade distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-upgrade dns do docker
+docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down down-with-dependants
+downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec
+dpkg-query drain drain-given-up drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup drhd drive
+driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry dry-run dsa due duke dumb
+dump duplicate durations during dynamic e eacces each earlier early earned ec ec_paramgen_curve ecdsa-sha2-nistp256
+ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi egg eight eiq eisdir either eject ejects
+elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en en-gb enable enabled enabled-runtime enabling
+encrypted end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled ensurepip enter entering
+enterprise entries entry entrypoint env environment environments eof eol eol-lts eol-server epoch epochnum eq eqs equals err
+err-data err-truncated error error-on errors esac essential established estimate estimated esxi etc ether etimes evacuate
+evacuated evacuating eval even event events ever every everything evidence exactly example exceed exceeded exceeds except exclude
+exclude-dir exclude-path excluded excludedpaths excludes exclusion exe exec execcondition execmaincode execmainstarttimestamp
+execmainstatus execstart executable execute executed executes executing exist exists exit exitcode exited expand expands expect
+expected expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters exposes ext4
+extendedkeyusage extension extensions external extfile extra extra-time f f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts
+fail failback failed failed-elsewhere failed-kernel failed-service failed-starts failed-unchanged failed-units failedunits failing
+fails failsafe failure failures fall fallback falls false far faster fat fault faults feature features fedora fell fell-back fence
+fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi figures file file-server filename files files.has
+files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter find
+findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing fired firewall firing firmware
+first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder
+folders follow follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
+force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
+form-data form-string format found found-done four fourth fragmentpath free free-space freeze freezes fri friday from frozen fs
+fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function further fuse g g-s garbage gate gateway
+gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given
+gives giving glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse
+gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64
+grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards
+guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved
+guest-moves guest-policy guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays
+guest.unresponsive guestlisterror guests guests-after guests.canaries guests.patch guests.policy guests.policy.all guests.probed
+guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move
+ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved
+had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling handover handshake hang hangs haos
+happen happened happening happens hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have
+he head header headers heading heading.replace headline heal healed healing heals health health_err health_ok health_warn
+healthchecks healthy held held-packages held-up help here hex hibernated hidden high history hit hold hold_paths holder holds home
+home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key
+host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour
+hours household.yaml how hp hrs http httprequesterror https hugepages hung hup i i386 i915 id id_ed25519 id_like id_net_name
+identified identify identity idle if if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
 images.filter implicit import imported impossible in in-flight in-progress in-use inactive inactiveexittimestamp include
 include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes indextargets indirect info
 information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease
-insecure inside inspect inspected inst install installation installed installed.find installed.includes installed.known
+insecure inside inspect inspected inspection inst install installation installed installed.find installed.includes installed.known
 installed.value installed_version installedpackagesquery installing installs installtime instead instructions int intel
 intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
 interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active
@@ -199,25 +200,26 @@ member members membership memory memory_reserve_percent memorybytes memtotal men
 message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error
 mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration
 migrations milliseconds min min_mon_release min_size mindepth mins minute minutes mirror mirrors misplaced missed missing
-missing.has missingfacterror mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules modules-3.11.txt
-moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more
-most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much
-multipart multipath multipathd must muted mv my n name name-server named namei namely nameopt names namescves narrowed-hook nas ne
-nearly necessary need needed needed_kib needrestart needrestart-ver needs needs-operator needs-repair needsrestart negative
-neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates
-neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots newest newest-on-zfs newkey newly
-next next-boot next-run next-schedule next_entry nextelapseusecrealtime nfc nfs nfs-kernel-server nginx nhost no no-active-run
-no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
-no-options no-pager no-quorum no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash
-no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity
-node-health node-id node-maintenance node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs
-nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings
-noin non-default non-loopback none nonemptylines noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim
-nosuffix not not-after not-allowed-nodes not-approved not-back not-due not-enabled not-enrolled not-excluded not-found not-here
-not-installed not-mounted not-now not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template
-nothing nothing-to-do nothing-to-report notice notieragent notification notifications notify notime notmounted noup nouveau now
-npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns
-ntfy ntpsynchronized nul null number numbered numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 obey object object_misplaced
+missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules
+modules-3.11.txt moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring
+monitors month more most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves
+moving mp ms much multipart multipath multipathd must muted mv my n name name-server named namei namely nameopt names namescves
+narrowed-hook nas ne nearly necessary need needed needed_kib needrestart needrestart-ver needs needs-operator needs-repair
+needsrestart negative neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks never
+never-include-phased-updates neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots
+newest newest-on-zfs newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime nfc nfs
+nfs-kernel-server nginx nhost no no-active-run no-all-versions no-answer no-block no-checks no-group-separator no-header
+no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-release-info no-remove no-return no-space
+no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale
+nobackfill nobest nobody nocanonicalize node node-affinity node-health node-id node-maintenance node-rollback node.done
+node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot
+nodes.node.ssh_port nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines
+noninteractive noout nor norebalance norecover normal normally noscrub nosnaptrim nosuffix not not-after not-allowed-nodes
+not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted
+not-now not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do
+nothing-to-report notice notieragent notification notifications notify notime notmounted noup nouveau now npm npm.ca_file
+npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy
+ntpsynchronized nul null number numbered numeric nvidia nvidia-vgpu nvme nvmeof o o+rx o0 obey object object_misplaced
 object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of off off-node offer offered offers
 offline offline-migration offset often ok ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest
 oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar
@@ -225,32 +227,33 @@ once one one-time ones online only only-upgrade onto oom open open-problem opene
 openssh-server openssl openssl.cnf opensuse openwrt operating operation operations operator opt option optional options
 options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization
 orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags
-osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data out-of-support out-truncated
-out_of_data outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overfill
-overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p
-p-256 pacific package package-versions packages packages.added pacman page paid panic parameter parent parse parsed parselineafter
-part partial partially partition partitions partitions.length partlabel partly parts partuuid pass pass-stdin passed
-passed-through passes passin passing passphrase passthrough passwd password patch patchable patched patches patching path
-path.replaceall paths pause pause-and-cancel pause-between pause.requested paused pauseerror pauserd pauses pausewr pbs pbs-test
-pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period periodic perl permanently permission
-permissions persists personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed
-pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi
-php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back
-pinnedfornextboot pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place
-placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform
-please plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
-pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
-pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive posix possible possibly
-possibly-worse post post-invoke post-invoke-success postgres postgresql postgresql-17 postinst postponed power power-cycle ppid
-pre-invoke precheck precondition predict prefer preferences prefers prefetch-drain prefix preparation prepare prepared preparing
-present present.length present.some presents pretty_name prevent prevents previous previously print print-architecture print-uris
-print_new_entries print_pins printed printf prints priorities priority private privileged privileges probably probe probes problem
-problems problems.html procedure proceed process processes processess processing processstoppederror produced program program.js
-programs programss progress prometheus promises prompt property prose protect protect-off protect.failed protected proto prove
-proven provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
-proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel
-proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service
-proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
+osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support
+out-truncated out_of_data outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding
+over overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners
+ownnode p p-256 pacific package package-upgrade package-versions packages packages.added pacman page paid panic parameter parent
+parse parsed parselineafter part partial partially partition partitions partitions.length partlabel partly parts partuuid pass
+pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password patch patchable patched patches
+patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused pauseerror pauserd pauses pausewr
+pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period periodic perl
+permanently permission permissions persists personalities pg_availability pg_database pg_degraded pg_lsclusters
+pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php
+php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin
+pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinning pins pins.known pins.value.pinned
+pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
+plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman podman-restart.service point
+policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
+pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
+portals ports positive posix possible possibly possibly-worse post post-invoke post-invoke-success postgres postgresql
+postgresql-17 postinst postpone postponed power power-cycle ppid pre-invoke precheck precondition preconditions predict prefer
+preferences prefers prefetch-drain prefix preparation prepare prepared preparing present present.length present.some presents
+pretty_name prevent prevents previous previously print print-architecture print-uris print_new_entries print_pins printed printf
+prints priorities priority private privileged privileges probably probe probes problem problems problems.html procedure proceed
+process processes processess processing processstoppederror produced program program.js programs programss progress prometheus
+promises prompt property prose protect protect-off protect.failed protected proto prove proven provide provides provisioned
+provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug
+proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers
+proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll
+proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
 proxroll-page-act.socket proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update
 proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service
 proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune
@@ -259,79 +262,80 @@ pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guest
 pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2
 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
 pveversion pwd pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
-qdevice-untrusted qe qemu qemu-guest-agent qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus
-qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet quincy
-quorate quorum quorum_votes quot quotes r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise ran rand raspbian
-raw rbd rc-service rc-status rc.starting re-enable re-enabled reach reachable reached reaches reactivated read read-only
+qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
+qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
+quincy quorate quorum quorum_votes quot quotes r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise ran rand
+raspbian raw rbd rc-service rc-status rc.starting re-enable re-enabled reach reachable reached reaches reactivated read read-only
 read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really
-reason reasons rebalance rebalancing reboot reboot-due reboot-method reboot-only reboot-request reboot-required reboot.announced
-reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilds
-rebuilt receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently recipe recipes
-recommended record recorded recording records recover recovered recovering recovery recovery_deletes recreate recreated recreating
-recur red reduce redundancy reef references refreservation refresh refresh-cluster refresh-machines refresh.failed refreshed
-refreshing refuse refused refusedcommanderror refuses regid registered regression regular rehearse reindex reinstall reinstalled
-reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline
-rejoin.kernel-error rejoined release release-applications release-boot release-ceph release-host release-interfaces
-release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version
-release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remember
-remember-guest remote removable removals remove remove-job remove_job removed removed-packages removes removing remv rename
-renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing
-repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces replacing replica
-replica-migration replicas replicate replicated replication replication.cfg repo_uri repoid repoquery report report-exit-code
-report-failure reported reportformat reporting reports repositories repository req reqopt request request-again request-ha-move
-request-ha-state request.env request_start request_start_balance request_stop requested requesting requests require
-require-osd-release require_osd_release required requiredby requirements requires resembles resend reserve reset reset-failed
-resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity
-resources resources.cfg respected respond responding responds response rest restart restart-ceph restart-elsewhere
-restart-migration restart-needed restart-osds restart-over-ssh restart_for_fixes restartcount restarted restarting restartingunits
-restarts restartsec restore restored restores restoring restrict restricted result result.stderr result.stdout results resume
-resumed retention retried retries retry retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed
-return_guests returned returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr
-ripemd-160 risk rl rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback.failed rolled
-rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route
-routed router routes row row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json
-run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known
-running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rz s safe safely
-saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save_env saved
-saved_entry savedentry saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler
-schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn search searched second seconds secret
-secrets section secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects
-self-signed selinux send sendmessage sends sent separate separately series serve served server serverauth servers serves service
-service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
-setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
-share shared shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold
-showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig
-sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate
-simulated since single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips
-slapd slaves sleep sloppy slow slowest small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp
-smtps snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket
-sockets soft soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise
-sorted source source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped
-spbstest special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srv
-srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror
-sshd sshfs ssl-reqd sta stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove
-start-guests start-here start-job start-operation start-osds start-update started starting starts starttls startup stat state
-state.startedat state.status states static static_configs stats status status-abbrev status-fd status-status stay stayed stays
-stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned
-still still-up stop stop-daemons stop-guests stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping
-stops storage storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded
-strange strict string strongswan strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
-subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
-suitable suite suites suits sum summary sun sunday superseded supervise supervisorctl supervisord support support_end supported
-supports sure survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync
-sync-direction synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system system-site-packages
-systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit
-systemd-networkd systemd-run systemd-sysusers systemd.set_credential systemd_invocation_id systemd_user_unit systems t table
-tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram
-telemetry_changed tell template temporarily temporary ten tenth term test test-builtin tested testing tests text text.matchall
-text.split textquery than that thaw thawed the their theirs them themselves then there these they thick thin
-thin_pool_autoextend_threshold thinpool thinpools third third-party this those three threshold through throw throws thu thursday
-tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-property timers
-timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to to_jsonb today together token
-told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools top-most
-total touch towards tpm tr tracking tracks traffic transaction transfers transient transport trap treated tree trial trial.failed
-trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles true truenas truncated trust trust-model
-trusted trusts try try-kernel trying tteck tue tuesday tunnel turn turns twelve twice two two-factor two-node two_node tx1 type
+reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only reboot-request reboot-required
+reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots
+rebuild rebuilds rebuilt receive receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently
+recipe recipes recommended record recorded recording records recover recovered recovering recovery recovery_deletes recreate
+recreated recreating recur red reduce redundancy reef references refreservation refresh refresh-cluster refresh-machines
+refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered regression regular rehearse
+reindex reinstall reinstalled reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin
+rejoin.deadline rejoin.kernel-error rejoined release release-applications release-boot release-ceph release-host
+release-interfaces release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service
+release-version release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining
+remains remark remember remember-guest remote removable removals remove remove-job remove_job removed removed-packages removes
+removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg
+repairable repaired repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced
+replaced-programs replaces replacing replica replica-migration replicas replicate replicated replication replication.cfg repo_uri
+repoid repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt
+request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested
+requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles resend
+reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves
+resource resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
+restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart.due restart_for_fixes restartcount
+restarted restarting restartingunits restarts restartsec restoration restore restored restores restoring restrict restricted
+result result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused
+retry_minutes retrying return return.deadline return.failed return_guests returned returning returns reuid reused reverse review
+revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlse rlsf rm rmdir rng0 rocky role roles roll
+roll-back roll-back-and-start rollback rollback.failed rolled rolled-back rolling rolling-back rom romfile room root root-space
+rootdir rootfs rotate rotated rotates rotating_light route routed router routes row row.uuid rows rpm rsa rsa-sha2-256
+rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused
+run.resumed running running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs
+runstartrefusederror runtimemaxsec runuser rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same
+same-run sandboxed sat saturday save save-log save_env saved saved_entry savedentry saving saw say says sbin scan schedule
+schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes
+script scripts scrub scsi sdn search searched second seconds secret secrets section secure security security-fix security-fixes
+security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
+separately series serve served server serverauth servers serves service service-files service-type service.d service.killed
+services serving session sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid setting settings
+settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum share shared shell shellerror shift shipped short
+shortens shortly should show show-error show-keys show-user showformat showhold showmanual shown shows shrink shut shut-down
+shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures
+signed signed-by signing signs sigterm silence silenced silences silent similar simulate simulated since single site site-packages
+site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest
+small smaller_pgp_num smallest smallstep smart-passed smartctl smbd.service smbstatus smtp smtps snap snapshot
+snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft
+soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source
+source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest
+special specify spent spice split split-brain splitcommandlineatspaces sport spvetest squid src srcpkgcache srv srvrestart srvstop
+ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd
+sta stable stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests
+start-here start-job start-operation start-osds start-update started starting starts starttls startup stat state state.startedat
+state.status states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin
+stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop
+stop-daemons stop-guests stop-nodes stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
+storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange strict
+string strongswan strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription
+substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite
+suites suits sum summary sun sunday superseded supervise supervisorctl supervisord support support_end supported supports sure
+survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync sync-direction
+synced synchronisation synchronised syncing syntax sys.audit sysctl.extra sysread system system-site-packages systemctl systemd
+systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit systemd-networkd systemd-run
+systemd-sysusers systemd.set_credential systemd_invocation_id systemd_user_unit systems t table tables tag tags tail take taken
+takes takesback taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell template temporarily
+temporary ten tenth term test test-builtin tested testing tests text text.matchall text.split textquery than that thaw thawed the
+their theirs them themselves then there these they thick thin thin_pool_autoextend_threshold thinpool thinpools third third-party
+this those three threshold through throw throws thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout
+timeout_minutes timeoutstopsec timer timer-property timers timerscalendar timersmonotonic times timestamp title tls tmpdir
+tn_discovery_portal tn_portals to to_jsonb today together token told told-ahead tolerate tolerated tomorrow too too-long too-many
+too-much-output too-old too_few_pgs took tool tools top-most total touch towards tpm tr tracking tracks traffic transaction
+transfers transient transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby
+triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tteck tue tuesday
+tunnel turn turn.doubtful turn.interrupted turn.skipped turn.undone turns twelve twice two two-factor two-node two_node tx1 type
 typeconfig types typical typo tz tzif u u+x uap uas ubuntu ucf-dist ucsta udev udevadm udp udpports uefi ui uid ulimit umask un
 unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised
 unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear
@@ -339,28 +343,29 @@ unconfirmed undecided undef undeletable under under-way understood undo undo.fai
 undrain.not-ready unexpected unexpectedly unfinished unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage
 unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlimited unlisted
 unload unlock unlock-and-remove unlocks unmask unmasked unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin
-unpin-kernel unpinned-interfaces unprivileged unprotected unproven unreachable unread unread-changelog unreadable
+unpin-kernel unpinned-interfaces unplanned unprivileged unprotected unproven unreachable unread unread-changelog unreadable
 unreadablestateerror unrecognised unrecorded-kill unsafe unseen unselected unset unset-group unsetting unstable unsuitable
-unsupported untested until until-acting until-resumed untilms untold untried unusable unused unverified up up-again up-to-date
-update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts
-updatecommand updated updates upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading
-upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used
-used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses using usr usual usually usw utc utc0
-utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor
-venv venv-system venv-user verbose verification verified verify verifying version version_codename version_id versions veth vga
-vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmlist
-vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vzcreate vzdestroy vzdump
-vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting
-waits wake-at wake-server want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog
-watched watching way wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went
-went-down were what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who
-whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node
-with-local-disks with-new-pkgs with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld
-withheldcommand withhold within without without-effect word words words.push work work-left work-remaining work.postponed worked
-worker workers working workloads works worse would writable write write-code-cache write-rejections writes writing written wrong
-wrote www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
-xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped
-zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
+unsupported untested until until-acting until-resumed untilms untold untouched untried unusable unused unverified up up-again
+up-to-date update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json updatecerts
+updatecommand updated updates updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded
+upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use
+use-pty used used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses using usr usual usually
+usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables
+vcpus ve vendor venv venv-system venv-user verbose verification verified verify verifying version version.rejected
+version_codename version_id versions veth vga vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor
+vm.guestagent vm.monitor vm_memory vmid vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden
+votes-unknown voting vyos vzcreate vzdestroy vzdump vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait
+wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at wake-server want wanted wantedby wants warn warned
+warning warning..warning warnings warns was watch watchdog watched watching way wc wd web web-interface web.listen-address webhook
+webserviceerror wed wednesday week weekly weeks went went-down were what when when-needed when-rebooting whenever where whereas
+whether which whichever while white_check_mark who whole whose why why-not wildcards will winding-down window window.closed
+windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-sig-list with-sizes with_components
+withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words
+words.push work work-left work-remaining work.postponed work.remaining worked worker workers working workloads works worse would
+writable write write-code-cache write-rejections writes writing written wrong wrote www x x-api-key x-csrf-token x-gotify-key
+x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet
+you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped zfspool zfspools zfsutils-linux zgenhostid zlib
+zod zone zones.cfg zpool zstd zvols zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -372,82 +377,85 @@ available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecover
 badKernel balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun betweenBootsMs
 binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootSpace booted boots boundBytes boundFrom
 bridges brief broken brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call called can canaries canary
-cannotMove capacity cause ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId
-check checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf clones cluster
-clusterName code codename command comment companions completedMachines component components condition config configKey configured
-configuredLinks configuredName content contentType controller copied_disks_gib copy copying corosyncConfig corosyncLinks count
-counter counts cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data dataAsOfMs dataset day
-days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description
-destination detail device devices differences digest diskUuids disks displacedGuests disrupts dkms dkmsName done down dpkgAudit
-draft drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors effect end endedAtMs endedByRestart ending
-endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly except excludedNodes excludedPaths
-excludesPaths executable exhausted exitCode expected expectedKernel expectedVotes expires exporter exposureMs externalFailure
-facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks
-fastRestarts fault faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs finding findings fingerprint
-finishedUnits firstEntryMs firstSeenAtMs fix fixes flags followsOfflineNode followsUp followsUpdates forbiddenTargets formerNames
-freeBytes freeze from fromMinute fromMs gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid guests
-guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork
-hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages
-hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
-hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel
-holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect
-indispensableHosts inherited injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAway
-isBookmark isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred
-isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal
-isFolder isHealing isHeld isIn isInConfig isInstalledByHand isKernel isKexecOff isLasting isLive isLocal isLockedDown isManual
-isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport
-isOwnReboot isPinnedSelection isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRegex isRejectedInstall
-isRemainingWork isRequestQueued isReserved isResolved isRestartDue isRetry isRollback isRoutine isShutdownScheduled isShuttingDown
-isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere isUnattended isUnconfirmed isUnknown
-isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepsPin
-keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin
-kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget
-lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastSuccessAtMs
-lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
-limits lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login
-longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested
-managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS matchers matches
-maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayStop means members membership memory
-memoryBytes metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes
-missingDisks missingFiles missingInLayout missingSinceMs mode model module modules monitors more mountPoint mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
-needed neededDevices neededDisks needs needsReason needsRestart networkNodes newNetwork newer newest news nextRunAtMs nextStartMs
-noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected
-notStarted notStartedAgain note notes nowMs number of offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online
-only onlyHa onlyNeedsRestart onlyStarts onlyWaits openAreas openShutdowns opensInMinutes optional origin osdStates osds osdsByHost
-osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner
-package packageManager packages parent partitions passedKernel passedRunPausedAtMs passes password patched patchedAtMs
-patchedMeanwhile path pathMounts pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions
-phase phased pid pinned pinnedAtMs pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin
-policy pool pools port ports postponed precheck precondition present preventsSuccess priorities probes problem problems process
-processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes
-queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs
-rehearsed rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removals removed replaces
-replacesRejected replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName
-restartCauses restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer
-resumedPauses resumesAtMs returnedInRun rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run
-runOutcome running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule
-schedules script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served
-server serverLocations serverTasks servers servesSmb service services set settings settled severity sha256 share shareServers
-shared shares shortestBootMs shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
-singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork
-skipsLeadNode smtp snapshotPath snapshots soak source sourceVersion spare sparesStopped stage stages stale staleAtMs
-staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status
-stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState
-subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs
-timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes
-totalVotes totals transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason
-unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown
-unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests unplaced
-unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs
-unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
-uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId
-versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor
-waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks wereInstalled what who wholeBefore why
-whyUnknown windows withheld withheldCommand without withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+cannotMove capacity cause causes ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes
+chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf clones
+cluster clusterName code codename command comment commitsTurn companions completedMachines component components condition config
+configKey configured configuredLinks configuredName content contentType controller copied_disks_gib copy copying corosyncConfig
+corosyncLinks count counter counts cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage data
+dataAsOfMs dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants
+describeRemedy description destination detail device devices differences digest diskUuids disks displacedGuests disruption
+disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during
+earlierHaErrors effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event
+everyS evidence exactly except excludedNodes excludedPaths excludesPaths executable exhausted exitCode expected expectedKernel
+expectedVotes expires explanation exporter exposureMs externalFailure facts failback failed failedElsewhere failedGuests failedOn
+failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults faultyPool fetchBytes file fileSystem
+fileSystems files finalUptimeMs finding findings fingerprint finishedUnits firstEntryMs firstSeenAtMs fix fixes flags folder
+followsOfflineNode followsUp followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs
+gate gateway gid givenUp gone groupFlags grub guest guestListError guestUid guests guestsDown guestsInterrupted ha haLocations
+haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
+hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasHooks hasIntervals hasKexec hasMessages hasMissedStart hasMoreCves
+hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers
+headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel holdsRoot home hook hooks hop
+host hostKey how hugepages id ignoreWindows inQuorum includesKernel incomplete index indirect indispensableHosts inherited
+injection installed installedOn installedVersion insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp
+isAway isBookmark isCertain isCommandOnly isConfiguration isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled
+isDeferred isDirectStart isDoubt isDowngrade isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing
+isFinal isFolder isHealing isHeld isIn isInConfig isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal
+isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
+isOutOfSupport isOwnReboot isPinnedSelection isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRegex
+isRejectedInstall isRemainingWork isRequestQueued isReserved isResolved isRestartDue isRetry isRollback isRoutine
+isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSudoRefusal isSystemdRunning isTargetSuspect isThere
+isUnattended isUnconfirmed isUnknown isUnresponsive isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn
+job journal jumpMs keepsPin keepsRunning kept keptBack keptKernel keptRunning kernel kernelBefore kernelBytes kernelDecisions
+kernelErrors kernelPin kernelPinAge kernelSeries kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent
+lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs
+lastRun lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadNodeTrial leavesReboot left leftByApproval leftMinutes
+leftOut leftovers level limit limits lines linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers
+loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode
+maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins master masterAgeS
+matchers matches maxProtectedBackups maxWorkers mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop means
+members membership memory memoryBytes metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay
+missesWindow missing missingBytes missingDisks missingFiles missingImages missingInLayout missingSinceMs mode model module modules
+monitors more mountPoint mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names
+namesCves naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsPreparation needsReason needsRestart
+networkNodes newNetwork newer newest news nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits
+nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number of
+offered offlineServices oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits
+openAreas openShutdowns opensIn opensInMinutes optional origin osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome
+outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages parent
+partitions parts passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts pause
+paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs
+pinnedBy pins place placed placedByHa plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports
+postponed precheck precondition preconditions present preventsSuccess priorities probes problem problems process processors
+program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs
+quickBoots quorate quorum ranMs ranUpdateCommand ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
+rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable
+recordedChanges redact redundancy redundantVolumes refreshed refreshedAtMs refused refusedAtMs rehearsed rejectedBefore
+rejectedVersions rejections rejects release remainingDays remedy remembered removals removed replaces replacesRejected
+replica_age_minutes replicas replicated repositories request requested requiresApproval reservations resolvedName restartCauses
+restartDue restartLeft restartReasons restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses
+resumesAtMs returnedInRun role rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows rules run runOutcome
+running runningKernel runningMachine runningMachines runsDetached runsPreviousKernel safe sampled scenarioText schedule schedules
+scope script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server
+serverLocations serverTasks servers servesSmb service services set settings settled severity sha256 share shareServers shared
+shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs
+sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips
+skipsBlockedWork skipsLeadNode smtp snapshotName snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage
+stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt
+startsRun state status stays staysOn step steps stopped stoppedVmids stopping storage storageServers storages stranded strict
+stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems
+tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
+timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
+topic totalBytes totalVotes totals transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended
+uncheckedReason unclassified undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units
+unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unnamedUpdates unpatched unpatchedGuests
+unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadyDrivers unrelatedDamage unresponsive
+unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials
+updates upgrade upid uplink uptimeMs uptimeS uri url usage use usedBytes usedReservationBytes usedShares user usuallyS uuid v
+value version versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes
+waitingFor waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown watchdogStays watchedMs wave web weeks
+wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSnapshot word words work
+workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
@@ -480,9 +488,9 @@ keptback kkmgt kmg kmod knet ko ksta kthreadd kvstore kworker l10n labels lastsy
 lib32 libc libceph libjvm libphp8 libproxmox libpve librados library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo
 listchanges listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes listvalues listvmids lms loading
 locale locales lockd lockedby lockup logical logrotate lookup lowest lpfc lr lrwxr lv lvm2 lxcfs lzo lzop macros main malformed
-manpage mask math maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions
-menuentry minimal misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr
-msbyunit msr mt mtk mtu multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout
+manpage mapper mask math maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost
+mentions menuentry minimal misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt
+mr msbyunit msr mt mtk mtu multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc netdev netin netout
 nextsync nfs4 nic nmw nn noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain
 offlined oldversion oops opcode openpgp openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs
 packagems pae pam parallel parameters parts pattern pbstest pcie peering peers permitted persistent pf pgmap phasing
@@ -498,8 +506,8 @@ rw rwxr rwxrwxrwt rwxsstt san sas sata savevm scanning schema scheme scriptlet s
 secondary selecting selection seq serror setupcon sfc sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb
 smb2 smb3 smp snapshotting snapstate snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell
 spoke sqv sr srpm stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed
-subtype sufficient sum supportend survey svn swap swaptotal swtpm sym synchronize syncs syncsource synctarget t64 talloc tap
-tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts
+subtype sufficient sum supportend survey svn swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64 talloc
+tap tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts
 timerdelayquery timerunit timezone timing ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit triggered ts tsc
 tun tx ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises uninitialized unique unmet
 unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil uxg v252 v3
