@@ -119,6 +119,11 @@ export class RealThinPool extends RealPool {
       until grep -q '^Writeback: *[0-9]\\{5\\}' /proc/meminfo; do sleep 0.2; done`);
   }
 
+  /** The kernel retries queued writes a moment after space has been freed. This waits until they have taken it, or have ended. */
+  async waitForQueuedWrites(): Promise<void> {
+    await this.script('until flock -n /run/writer true || dmsetup status pve-tank-tpool | grep -q out_of_data_space; do sleep 0.2; done');
+  }
+
   /** Each thin device takes a block of metadata, even without data. Stops early if the pool refuses one. */
   async useMetadataTo(percent: number): Promise<void> {
     const blocks = ((this.setup.metadataMib ?? 0) * mib) / 4096;

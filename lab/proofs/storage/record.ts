@@ -16,6 +16,7 @@ export function recordSequence(host: VmHost, { setup, steps }: Sequence): Promis
       if (typeof step === 'string' && step.startsWith('zfs get') && !steps.some(isMakeUnhealthy)) await pool.readUsage();
       if (typeof step === 'string') answers.push({ command: step, ...(await host.try(toArgv(step), { timeoutMs: 60_000 })) });
       else await perform(pool, step);
+      if (typeof step === 'string' && step.startsWith('lvremove') && pool instanceof RealThinPool) await pool.waitForQueuedWrites();
       if (typeof step !== 'string' && step.kind === 'use-metadata') metadataPercents.push((await pool.readUsage()).metadataPercent);
     }
     return { totalBytes, metadataPercents, answers };
