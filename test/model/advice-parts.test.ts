@@ -101,3 +101,6 @@ test('loses nothing but punctuation from any text', () =>
       );
     }),
   ));
+
+test('begins no line with a command that a machine has put between backticks', () =>
+  assert.deepEqual(wrapText('last output: run `pct destroy 130` now', 20), ['last output:', 'run `pct destroy 130`', 'now']));

@@ -8,8 +8,11 @@ import { fromTextParts, toTextParts, type RichText, type TextPart } from '../../
 /** Lines never break between a number and its unit, as in `6 min`, `24 GiB` or `88 %`. */
 const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])))/;
 
-/** Evidence names the command that has failed between backticks. */
-const backtickedPattern = /(?<=^|[ (])`[^`]{1,300}`/g;
+/**
+ * Evidence names the command that has failed between backticks. It stays with the word before it, because a machine can print backticks too,
+ * and its text must not begin a line as if it were a command to paste.
+ */
+const backtickedPattern = /(?:^| +|(?<=\())`[^`]{1,300}`/g;
 
 /** Splits text at the places where a line may break. A command counts as one word. */
 function splitIntoWords(text: RichText): readonly string[] {
