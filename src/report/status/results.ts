@@ -411,7 +411,7 @@ export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVote
   // The votes include that of the drained node, so the cluster may have no spare vote once the administrator switches it off.
   if (code === 'node.drained') return `${pluralize(present, 'vote')} while the drained node is up, ${needed} needed`;
   if (afterOneMore >= needed) return 'safe even if one more node fails';
-  const counts = `${pluralize(present, 'vote')} now, ${needed} needed`;
+  const counts = `${pluralize(present, 'vote')} when the run paused, ${needed} needed`;
   return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so guests cannot be started: ${counts}`;
 }
 
