@@ -3,8 +3,8 @@ import { describeArgv } from '../secrets/public-form.ts';
 import { posixQuoteAll } from '../text/posix-quote.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { defaultScheduleName } from '../schedules/run-schedule.ts';
-import { cmd, type RichText } from '../text/rich-text.ts';
 import type { HookCall, HookRun } from './hook.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
 
 /**
  * Builds the environment variables that tell a hook command for which machine and phase it runs. Machine names are passed only in the
@@ -36,6 +36,7 @@ export function buildHookEnvironment({ hook, phase, subject, outcome }: HookCall
 export function formatHookCommandLine(call: HookCall, run?: HookRun): RichText {
   const environment = buildHookEnvironment(call, run);
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${posixQuoteAll([value])}`);
-  if (call.command.length > 1) return `run the ${call.phase} command of hook ${call.hook}, with the variables ${variables.join(' ')}`;
+  if (call.command.length > 1)
+    return rich`run the ${call.phase} command of hook ${call.hook}, with the variables ${cmd`${variables.join(' ')}`}`;
   return cmd`${[...variables, describeArgv(call.command)].join(' ')}`;
 }

@@ -58,7 +58,7 @@ import { getDrainScope, isGuestInDrainScope } from '../../../model/plan/drain-sc
 import { orderNodesByVersions, type VersionOrder } from './version-order.ts';
 import { hasMixedNodeVersions } from '../../../model/cluster/node-versions.ts';
 import { listWorsenedNodes } from '../../../gates/node-health/open-damage.ts';
-import { toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
+import { formatSkipReason, toSkipFields, appendSkipReason } from '../../../model/plan/skip-causes.ts';
 import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run/run-spec.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 import { joinText, type RichText } from '../../../model/text/rich-text.ts';
@@ -215,7 +215,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: RunC
         rebootBlocker === undefined
           ? undefined
           : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
-        rebootReasons.length === 0 && cephSteps.length === 0 ? describeUnusedFixes(name, facts.unusedFixes)?.why : undefined,
+        rebootReasons.length === 0 && cephSteps.length === 0 ? formatUnusedFixes(name, facts) : undefined,
         !reboots && hasMoves ? describeDrainWithoutReboot(set, scope, cluster, config.drain) : undefined,
         scope === 'ha' && !hasMoves ? describeMaintenanceWithoutMoves(set, cluster, config.drain) : undefined,
         describeEarlyShutdown(planned, name, set, cluster, config),
@@ -230,13 +230,18 @@ export function buildNodePlan(name: string, observed: ClusterState, config: RunC
   };
 }
 
+function formatUnusedFixes(name: string, facts: HostFacts): RichText | undefined {
+  const reason = describeUnusedFixes(name, facts.unusedFixes);
+  return reason && formatSkipReason(reason);
+}
+
 /** A node that is pinned to an old kernel is not up to date, even if there is nothing to install. */
 function addKernelPin(reason: SkipReason, name: string, facts: HostFacts): SkipReason {
   const pin = findOutdatedKernelPin(facts);
   if (pin === undefined) return reason;
   return isSkippedAsUpToDate(reason)
     ? { why: describeKernelPin(pin), remedy: formatUnpinAdvice(name, pin), isExpected: true }
-    : { ...reason, why: `${reason.why}; ${describeKernelPin(pin)}` };
+    : appendSkipReason(reason, { why: describeKernelPin(pin) });
 }
 
 function addUnusedFixes(reason: SkipReason, name: string, facts: HostFacts): SkipReason {
