@@ -55,6 +55,8 @@ const calls: Readonly<Record<string, Arguments>> = {
     'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled lacksSnapshotSupport lacksSnapshotSpace isSnapshotNeededByReplication wasDeletionRefusedForNow hasLostRaceForNode findBackupFailureCause didCommandFailBeforeTouchingGuest wasCommandRefusedByLock stripErrorPrefix',
     (text) => [text],
   ),
+  ...same('thinPoolOfDeviceQuery imageNamesQuery volumePathQuery', () => ['one']),
+  overflowedThinPoolsQuery: () => [60],
   ...same('findErrorLines findPackageFailureCauses findLogLineWhereDpkgWasKilled findInvalidConfigLine', (text) => [linesOf(text)]),
   ...same('parseAptProgress parseGrubEntries parseQuorumStatus parseAptSimulation', (text) => [text, source]),
   ...same('classifyAptFailure summarizeCommandOutput isFileNotFound', (text) => [failed(text)]),

@@ -171,13 +171,13 @@ export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
   'trial.failed': [{ scenario: 'firmware-refuses-to-try-a-kernel', setting: 'new_kernel: boot' }],
   'rollback.failed': { repair: 'Follow the advice in the pause message' },
   rollback: { repair: 'Follow the advice in the message' },
-  'certificate.failed': { repair: 'Follow the advice in `proxroll report`' },
+  'certificate.failed': { repair: 'Follow the advice in proxroll report' },
   'reboot.unsafe': { repair: 'Bring any offline node back online' },
   'reboot.refused': { repair: 'systemd-inhibit --list' },
   'reboot.deadline': { repair: 'Check the console' },
   'reboot.old-kernel': { repair: 'proxmox-boot-tool kernel pin' },
   'node.drained': { repair: 'proxroll undrain NODE' },
-  'undrain.not-ready': { repair: 'repeat `proxroll undrain NODE`' },
+  'undrain.not-ready': { repair: 'repeat proxroll undrain NODE' },
   'rejoin.deadline': [
     {
       scenario: { nodes: { pve2: { links: ['vmbr0', 'enp1s0f0'] } }, ...atReboot({ 'returns-without-link': 'enp1s0f0' }) },
