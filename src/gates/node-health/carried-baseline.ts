@@ -1,4 +1,4 @@
-/** Decides what must work on a node after it has left a bad kernel, so that the damage never becomes normal. */
+/** Decides what must work on a node after it has left a bad kernel or an unverified upgrade, so that the damage never becomes normal. */
 import type { NodeHealthArea, NodeHealthVerdict } from '../../model/cluster/node-health.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { NodeHealthBaseline } from '../../model/plan/step.ts';
@@ -20,9 +20,10 @@ export function carryBaseline(now: NodeHealthBaseline, before: NodeHealthBaselin
       now.activeServices,
       before.activeServices.filter((name) => services.includes(`${name}.service`)),
     ),
-    failedUnits: now.failedUnits.filter((unit) => !services.includes(unit)),
+    failedUnits: now.failedUnits.filter((unit) => !services.includes(unit) && !listLost('unit').includes(unit)),
     storages: unite(now.storages, isLost('membership') ? before.storages : listLost('storage')),
     ...omitUndefined({
+      restartingUnits: now.restartingUnits?.filter((unit) => !listLost('unit').includes(unit)),
       links: now.links && unite(now.links, listLost('interface')),
       // The old kernel logs its own errors again when it boots.
       kernelErrors: now.kernelErrors && unite(now.kernelErrors, before.kernelErrors ?? []),

@@ -30,6 +30,7 @@ import { findAlertObstacle } from '../../../engine/disruptions/alert-gate.ts';
 import { waitForObstaclesToClear, type Obstacle } from '../../../engine/disruptions/obstacles.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { recordNewKernel } from '../steps/verify/kernel-records.ts';
+import { carryUnverifiedDamage } from '../steps/verify/unverified-nodes.ts';
 import { addCanariesToTurn, isCanaryStillDue, listPlannedCanarySteps, probeCanaries } from './canary-turn.ts';
 import { getInstalledPackages } from '../../../engine/turns/machine-changes.ts';
 import { reportRejectedPartialInstalls } from '../../debian/rejected-installs.ts';
@@ -105,12 +106,12 @@ export async function planUpgradeWave(node: string, context: RunContext): Promis
   const stopsEarly = nodePlan.rebootReasons.length > 0 && (await mustShutDownInDrain(node, context));
   const steps = stopsEarly ? first : scheduleGuestShutdown(first, node, nodePlan.set, cluster, config, restartedVmids);
   await recordTurnBaselines(node, steps, cluster, context);
-  const afterReboot = firstBaseline ?? buildTurnBaseline(nodePlan, cluster, config);
+  const afterReboot = firstBaseline ?? (await carryUnverifiedDamage(node, buildTurnBaseline(nodePlan, cluster, config), cluster, context));
   // Only a reboot can bring back what the running kernel may have broken. Until then, the kernel's record keeps that demand.
   const before =
     nodePlan.rebootReasons.length > 0 || getPurpose(config).kind === 'node-rollback'
       ? afterReboot
-      : (firstBaseline ?? buildNodeHealthBaseline(node, cluster));
+      : (firstBaseline ?? (await carryUnverifiedDamage(node, buildNodeHealthBaseline(node, cluster), cluster, context)));
   await probeCanaries(nodePlan, cluster, context);
   const wave: PlannedStepGroup = { wave: buildWaveName('before', node), steps, before };
   return recordTogether(recordNewKernel(node, 'planned', nodePlan.set, afterReboot, cluster, context), recordWave(wave, context));

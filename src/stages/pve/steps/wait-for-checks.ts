@@ -36,6 +36,7 @@ import {
   listWorsenedNodeFindings,
   readStoragesOfPatchedNodes,
 } from './verify/patched-nodes.ts';
+import { listUnverifiedNodeFindings } from './verify/unverified-nodes.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import type { Obstacle } from '../../../model/run/obstacle.ts';
 import { createBlockedPause, getAdviceWhileWaiting, joinAdvice } from './blocked-pause.ts';
@@ -197,6 +198,8 @@ export async function waitForNodeChecksToPass(
     const worse = patched.filter(({ severity }) => severity === 'blocker');
     // The other checks would report the symptoms of a bad update as failed hardware, with advice that does harm.
     if (worse.length > 0) return worse;
+    const unverified = await listUnverifiedNodeFindings(node, state, context);
+    if (unverified.length > 0) return unverified;
     const findings = buildNodeChecks(node, context, options)(state);
     return listUnacceptedBlockers(findings, context).length > 0 ? findings : patched;
   };

@@ -243,14 +243,24 @@ export async function findWorsenedNodePause(
 ): Promise<PauseError | undefined> {
   const isReturn = purpose === 'return';
   const patched = (await readPatchedNodes(context)).filter((other) => (other.node === node) === isReturn);
-  const judged = (await observeNodes(patched, context))
+  const halfUpgraded = isReturn && patched.length === 0 ? findHalfUpgradedNode(node, context) : undefined;
+  const judged = (await observeNodes(halfUpgraded === undefined ? patched : [halfUpgraded], context))
     .filter(({ observed }) => isReturn || observed.membership !== 'offline' || observed.host.known)
     // A guest that has just been started may be a storage server that is still booting.
     .map((one) => judge(one, one.observed, context.getClusterState(), context, isReturn ? { hasStoppedGuests: true } : {}));
   // A return restores service, so what cannot be read is left to the next node's turn, or to the end of the run.
   const findings = listRepairableFindings(judged, context).filter(({ severity }) => !isReturn || severity !== 'unknown');
   if (findings.length > 0) return createBlockedPause(applyAcceptances(findings, [], 'resume'));
+  // Its kernel is not on trial yet.
+  if (halfUpgraded !== undefined) return undefined;
   return findKernelErrorPause(judged, isReturn ? 'no more guests return to it' : `${node} has to wait`, context);
+}
+
+/** A cancellation returns guests to such a node without its `rejoin` step. A power cut may have rebooted it. */
+function findHalfUpgradedNode(node: string, context: RunContext): PatchedNode | undefined {
+  const { upgrade, baseline } = readTurn(context.state(), node);
+  if (baseline === undefined || upgrade === 'untouched' || upgrade === 'done') return undefined;
+  return { node, baseline, hasRebooted: true, newKernel: undefined };
 }
 
 /** Within this time the cluster shows whether the other nodes have lost a storage too. */
