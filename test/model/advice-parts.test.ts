@@ -103,4 +103,4 @@ test('loses nothing but punctuation from any text', () =>
   ));
 
 test('begins no line with a command that a machine has put between backticks', () =>
-  assert.deepEqual(wrapText('last output: run `pct destroy 130` now', 20), ['last output:', 'run `pct destroy 130`', 'now']));
+  assert.deepEqual(wrapWithIndent('', 'last output: run `pct destroy 130` now', 20), ['last output:', 'run `pct destroy 130`', 'now']));

@@ -8,30 +8,30 @@ import { fromTextParts, toTextParts, type RichText, type TextPart } from '../../
 /** Lines never break between a number and its unit, as in `6 min`, `24 GiB` or `88 %`. */
 const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])))/;
 
-/**
- * Evidence names the command that has failed between backticks. It stays with the word before it, because a machine can print backticks too,
- * and its text must not begin a line as if it were a command to paste.
- */
-const backtickedPattern = /(?:^| +|(?<=\())`[^`]{1,300}`/g;
+/** Evidence names the command that has failed between backticks. */
+const backtickedPattern = /(?<=^|[ (])`[^`]{1,300}`/g;
+
+/** This keeps such a command with the word before it. A machine can print backticks too, and must not begin a line as advice does. */
+const quotedCommandPattern = /(?:^| +|(?<=\())`[^` ]{0,300} [^`]{0,300}`/g;
 
 /** Splits text at the places where a line may break. A command counts as one word. */
-function splitIntoWords(text: RichText): readonly string[] {
+function splitIntoWords(text: RichText, unbroken: RegExp): readonly string[] {
   // The text has no control characters, so one of them can stand in for the spaces that must not break.
   const protect = (words: string): string => words.replaceAll(' ', '\0');
   const parts = toTextParts(toSingleLineText(text)).map(({ kind, text: words }) =>
-    kind === 'command' ? protect(words) : words.replaceAll(backtickedPattern, protect),
+    kind === 'command' ? protect(words) : words.replaceAll(unbroken, protect),
   );
   const joined = parts.join('').trim();
   return joined.split(betweenWords).map((word) => word.replaceAll('\0', ' '));
 }
 
 /** Wraps text at spaces. A command or a path is never split, even if it is longer than a line, so that it can be copied. */
-export function wrapText(text: RichText, width: number): readonly string[] {
+export function wrapText(text: RichText, width: number, unbroken = backtickedPattern): readonly string[] {
   const line = toSingleLine(String(text));
   if (!line.includes('  ') && getDisplayWidth(line) <= width) return [line];
   const lines: string[] = [];
   let lineWidth = 0;
-  for (const word of splitIntoWords(text)) {
+  for (const word of splitIntoWords(text, unbroken)) {
     const wordWidth = getDisplayWidth(word);
     const fits = lines.length > 0 && lineWidth + 1 + wordWidth <= width;
     if (fits) lines[lines.length - 1] += ` ${word}`;
@@ -57,7 +57,7 @@ export function wrapWithIndent(prefix: string, text: RichText, width: number): r
 
 export function layOutParts(prefix: string, parts: readonly TextPart[], width: number): readonly string[] {
   const indent = ' '.repeat(getDisplayWidth(prefix));
-  const wrap = (text: string) => wrapText(text, Math.max(20, width - indent.length));
+  const wrap = (text: string) => wrapText(text, Math.max(20, width - indent.length), quotedCommandPattern);
   const lines = separateDestructiveCommands(parts).flatMap(({ kind, text }) => {
     if (kind === 'prose') return wrap(text);
     return [
