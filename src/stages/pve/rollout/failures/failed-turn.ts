@@ -5,7 +5,7 @@ import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import type { RunContext } from '../../../../engine/context/run-context.ts';
 import { addRepairProgress } from '../rollback-turn.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
-import { toPauseReason, PauseError } from '../../../../model/run/pause.ts';
+import { toPauseReason, type PauseError } from '../../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../../engine/steps/revert-changes.ts';
 import { waitForRestartedGuestsOrPause } from '../../../../engine/health/recovery-gate.ts';
 import { readTimeline } from '../../../../engine/journal/timeline.ts';

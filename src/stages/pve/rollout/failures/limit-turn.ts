@@ -11,7 +11,7 @@ import { chooseEvacuationMethod, isShutdownMethod } from '../../../../model/migr
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { buildNodeStepId } from '../../../../model/plan/step.ts';
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../../../model/run/node-limit.ts';
-import { getPauseCodeProperties, PauseError, toPauseReason } from '../../../../model/run/pause.ts';
+import { getPauseCodeProperties, toPauseReason, type PauseError } from '../../../../model/run/pause.ts';
 import { formatNodeRetryOption } from '../../../../model/schedules/run-schedule.ts';
 import { findLimitOfNode, listAffectedNodes } from '../../preflight-checks/node-limits.ts';
 import { listGuestsToEvacuate } from '../../discovery/nodes/node-selectors.ts';
