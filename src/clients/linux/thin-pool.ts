@@ -132,7 +132,7 @@ export function overflowedThinPoolsQuery(lastS: number): Query<readonly string[]
 /** Names the pool with this device number as `VOLUME_GROUP/NAME`. The name of its device doubles each hyphen in those two. */
 export function thinPoolOfDeviceQuery(device: string): Query<string> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', `/sys/dev/block/${device}/dm/name`), (text, source) =>
-    matchOutputOrThrow(text.trim(), /^((?:[^-]|--)+)-((?:[^-]|--)+)(?:-tpool)?$/, 'a thin pool', source)
+    matchOutputOrThrow(text.trim(), /^((?:[^-]|--){1,127})-((?:[^-]|--){1,127})(?:-tpool)?$/, 'a thin pool', source)
       .join('/')
       .replaceAll('--', '-'),
   );
