@@ -16,7 +16,7 @@ test('shows the program and the hash of each command of a planned hook', () => {
 
 test('names a due command that has arguments, because they are not stored', () => {
   assert.equal(
-    formatHookCommandLine({ hook: 'ping', phase: 'after', subject: wholeRunSubject, command, timeoutMs: 1 }),
+    String(formatHookCommandLine({ hook: 'ping', phase: 'after', subject: wholeRunSubject, command, timeoutMs: 1 })),
     'run the after command of hook ping, with the variables PROXROLL_HOOK=ping PROXROLL_PHASE=after PROXROLL_KIND=run',
   );
 });
