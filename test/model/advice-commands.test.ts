@@ -63,7 +63,10 @@ test('no command in a message runs on into its sentence', () => {
 });
 
 test('a marked text leaves none of its commands unmarked', () => {
-  const unmarked = sourceStrings.filter(({ tag, text }) => tag === 'rich' && listApparentCommands(text).length > 0);
+  // An inserted text brings its own marks, and an explanation only mentions what it puts between backticks.
+  const hasOwnCommand = (text: string) =>
+    listApparentCommands(text).some((command) => command !== placeholder && !text.includes(`\`${command}\``));
+  const unmarked = sourceStrings.filter(({ tag, text }) => tag === 'rich' && hasOwnCommand(text));
   assert.deepEqual(unmarked, []);
 });
 
