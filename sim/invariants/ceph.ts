@@ -38,8 +38,11 @@ export function checkOutdatedCephReported({ facts, journal, world }: RunHistory)
     if (facts.slice(turnEnd?.at).some(({ event }) => event.type === 'package.changed' && event.node === name)) continue;
     if (finished.patched.includes(name)) return `${name} is reported as patched, but ${formatCephDaemon(daemon)} runs old code`;
     // A node that the run has skipped needs only its reason. One that it has upgraded needs a note about the missing restart.
-    const isUpgraded = turnEnd?.event.type === 'node.done' && turnEnd.event.packages > 0;
-    if (!finished.left.some((line) => String(line).startsWith(`${name}: `) && (!isUpgraded || /Ceph|reboot/.test(String(line)))))
+    const upgrade = turnEnd?.event.type === 'node.done' && turnEnd.event.packages > 0 ? turnEnd.event : undefined;
+    const lines = finished.left.map(String).filter((line) => line.startsWith(`${name}: `));
+    // If an earlier, postponed run has upgraded the node, that note is in its turn.
+    const earlier = first?.some(({ event }) => event === upgrade) === false ? (upgrade?.left ?? []).map(String) : [];
+    if (lines.length === 0 || (upgrade !== undefined && ![...lines, ...earlier].some((line) => /Ceph|reboot/.test(line))))
       return `${formatCephDaemon(daemon)} runs old code, and the report does not mention ${name}`;
   }
   return undefined;
