@@ -4,7 +4,7 @@ import { createSimShell, type ShellHooks } from '../../sim/runtime/shell.ts';
 import { hangForever } from '../../sim/runtime/store.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
-import { getDayNumber, repeatDaily, toInstantMs } from './local-time.ts';
+import { getDayNumber, minuteMs, repeatDaily, toInstantMs } from './local-time.ts';
 import { listDays, readSiteSchedules, type SiteSchedule } from './schedules.ts';
 
 export const ownNode = 'pve1';
@@ -27,6 +27,8 @@ export class SimSystemd {
   readonly #killers = new Set<() => void>();
   #schedules: readonly SiteSchedule[] = [];
   #cancelQueueTimer: (() => void) | undefined;
+  #isTimerStopped = false;
+  #hasMissedRefresh = false;
   #service = { isActive: false, exit: 0, startedAtMs: 0 };
 
   constructor(program: SimulatedProgram) {
@@ -39,6 +41,8 @@ export class SimSystemd {
       if (node !== ownNode) return;
       if (disk.files.has('unfinished')) clock.after(5000, () => void this.#runService('boot'));
       if (disk.files.has('wake-at')) this.#armQueueTimer(0);
+      // Only the timer of the refresh is persistent.
+      if (this.#hasMissedRefresh) clock.after(10 * minuteMs, () => this.#refresh());
     });
   }
 
@@ -49,9 +53,36 @@ export class SimSystemd {
       repeatDaily(clock, time, (day) => {
         if (isDueOn(day)) clock.after(500, () => void this.#runService('timer'));
       });
-    repeatDaily(clock, '06:25', () => void this.run(['updates', '--refresh']));
+    repeatDaily(clock, '06:25', () => this.#refresh());
     // The real timer asks every hour. Asking twice a day saves time, and still shows a notice that is repeated.
-    for (const time of ['05:02', '17:02']) repeatDaily(clock, time, () => void this.run(['notify', 'plan']));
+    for (const time of ['05:02', '17:02'])
+      repeatDaily(clock, time, () => {
+        if (!this.#isTimerStopped) void this.run(['notify', 'plan']);
+      });
+  }
+
+  /** Stops `proxroll.timer` and the timers that are part of it. The daily refresh goes on. Returns a function that starts it again. */
+  stopTimer(): () => void {
+    this.#isTimerStopped = true;
+    this.#cancelQueueTimer?.();
+    return () => {
+      this.#isTimerStopped = false;
+      if (this.#program.disk.files.has('wake-at')) this.#armQueueTimer(0);
+    };
+  }
+
+  /** Switches the node that runs proxroll off and on every day. Returns a function that ends this habit. */
+  switchOffAtNight(offTime = '23:00', onTime = '07:00'): () => void {
+    const { world, clock } = this.#program;
+    let [isHabit, isOff] = [true, false];
+    repeatDaily(clock, offTime, () => {
+      isOff = isHabit;
+      if (isOff) world.boot.reboot(world.node(ownNode), 'poweroff');
+    });
+    repeatDaily(clock, onTime, () => {
+      if (isOff) world.nodeCameUp(ownNode);
+    });
+    return () => void (isHabit = false);
   }
 
   /** Runs `proxroll` with these arguments. The process dies with its node. */
@@ -87,9 +118,14 @@ export class SimSystemd {
     return { exit, output };
   }
 
+  #refresh(): void {
+    this.#hasMissedRefresh = !this.#program.world.node(ownNode).alive;
+    void this.run(['updates', '--refresh']);
+  }
+
   async #runService(by: ServiceStart['by']): Promise<void> {
     const { world, clock, disk } = this.#program;
-    if (this.#service.isActive || !world.node(ownNode).alive) return;
+    if (this.#service.isActive || !world.node(ownNode).alive || (by === 'timer' && this.#isTimerStopped)) return;
     this.#service = { isActive: true, exit: 0, startedAtMs: clock.now() };
     this.onServiceStart({ atMs: clock.now(), by });
     const request = /^PROXROLL_ARGS=(.+)$/m.exec(disk.files.get('request.env') ?? '')?.[1]?.split(' ') ?? [];
@@ -133,7 +169,9 @@ export class SimSystemd {
       return '';
     }
     if (line.startsWith('busctl') && line.includes('proxroll')) return `t ${this.#findNextStartMs() * 1000}\n`;
-    if (line.startsWith('systemctl show proxroll.timer')) return 'ActiveState=active\n';
+    const timerState = this.#isTimerStopped ? 'inactive' : 'active';
+    if (line === 'systemctl is-active proxroll.timer') return `${timerState}\n`;
+    if (line.startsWith('systemctl show proxroll.timer')) return `ActiveState=${timerState}\n`;
     if (!line.startsWith('systemctl show proxroll.service')) return undefined;
     const { isActive, exit, startedAtMs } = this.#service;
     if (line.includes('InactiveExit')) return `InactiveExitTimestamp=${startedAtMs === 0 ? '' : `@${Math.floor(startedAtMs / 1000)}`}\n`;
@@ -144,6 +182,6 @@ export class SimSystemd {
     const nowMs = this.#program.clock.now();
     const days = listDays(getDayNumber(nowMs), getDayNumber(nowMs) + 35);
     const starts = this.#schedules.flatMap(({ time, isDueOn }) => days.filter(isDueOn).map((day) => toInstantMs(day, time)));
-    return starts.length === 0 ? 0 : Math.min(...starts.filter((atMs) => atMs > nowMs));
+    return starts.length === 0 || this.#isTimerStopped ? 0 : Math.min(...starts.filter((atMs) => atMs > nowMs));
   }
 }

@@ -39,6 +39,7 @@ export async function installUnattended(spec: Partial<WorldSpec> = {}, settings 
     messages,
     events,
     repositories,
+    systemd,
     until,
     type: (command: string) => clock.drive(systemd.run(command.split(' '))),
     listPauses: () => events.flatMap((event) => (event.type === 'run.paused' ? event.code : [])),
