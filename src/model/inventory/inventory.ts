@@ -53,6 +53,41 @@ export interface InventoryRow {
    */
   readonly hasUpdateCommand?: true;
   readonly cveFixes: readonly CveFix[];
+  /** It is missing until the machine has been read, and in what releases up to 0.8.0 stored. */
+  readonly fixHistory?: FixHistory;
+  /** True for a guest that is known to be stopped, paused or hibernated. */
+  readonly isStopped?: true;
+  /** When a refresh first found the guest running after it was last seen stopped. */
+  readonly runningSinceMs?: number;
+  /** Since when no refresh could tell which fixes the machine lacks. A guest that is stopped has no such time. */
+  readonly unreadableSinceMs?: number;
+}
+
+/** When a machine's security fixes were first seen, and when they came into use. */
+export interface FixHistory {
+  /** `used` is complete from this time on. */
+  readonly sinceMs: number;
+  readonly open: readonly OpenFix[];
+  /** Oldest first. */
+  readonly used: readonly UsedFix[];
+}
+
+export interface SeenFix {
+  /** The binary package, without its architecture. */
+  readonly name: string;
+  /** The first version that was seen to have the fix. */
+  readonly version: string;
+  readonly firstSeenAtMs: number;
+}
+
+export interface OpenFix extends SeenFix {
+  /** True if the fix is on disk, but the old code may still run. */
+  readonly isInstalled?: true;
+}
+
+export interface UsedFix extends SeenFix {
+  /** When a refresh first found it in use. One follows every run. */
+  readonly inUseAtMs: number;
 }
 
 /** How a node has got worse on a new kernel. */

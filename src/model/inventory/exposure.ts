@@ -1,0 +1,90 @@
+/**
+ * A machine is exposed while a security fix for it is not in use, or while that cannot be known. This is judged by what the machine has,
+ * so it also holds when nothing explains why no run has installed the fix.
+ */
+import { omitUndefined } from '../omit-undefined.ts';
+import { stripArchitecture, type WithholdingCause } from '../packages/package-set.ts';
+import type { RichText } from '../text/rich-text.ts';
+import type { InventoryRow, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
+import { assessInventoryRow, getSupportEndMs, hasSupportEnded, maxInventoryAgeMs } from './status.ts';
+
+/** Why a security fix is not in use. */
+export type MissingFixReason =
+  /** Nothing about the package keeps a run from installing it. */
+  | { readonly kind: 'pending' }
+  /** The package is on hold in the machine's package manager. */
+  | { readonly kind: 'held' }
+  | { readonly kind: 'kept-back' }
+  | { readonly kind: 'withheld'; readonly cause: WithholdingCause }
+  /** The `upgrade` setting leaves it out. */
+  | { readonly kind: 'left-out' }
+  /** `manualRestartAdvice` is set if no run restarts the machine for it. */
+  | { readonly kind: 'needs-restart'; readonly manualRestartAdvice?: RichText }
+  | { readonly kind: 'kernel-pinned'; readonly kernel: string };
+
+/** `sinceMs` is never in the future, and `packages` begins with the oldest fix. */
+export type Exposure = { readonly sinceMs: number } & (
+  | (MissingFixReason & { readonly packages: readonly string[] })
+  | { readonly kind: 'out-of-support'; readonly release: Release }
+  | { readonly kind: 'unreadable'; readonly why: string }
+);
+
+/** Returns the machine's oldest exposure. */
+export function findExposure(row: InventoryRow, nowMs: number): Exposure | undefined {
+  return listExposures(row, nowMs)[0];
+}
+
+/** Returns one exposure for each reason, oldest first. A machine that is stopped or unreadable keeps the fixes that it last lacked. */
+export function listExposures(row: InventoryRow, nowMs: number): readonly Exposure[] {
+  return [...listEndOfSupport(row, nowMs), ...listMissingFixes(row), ...listUnreadable(row, nowMs)]
+    .map((exposure) => ({ ...exposure, sinceMs: Math.min(exposure.sinceMs, nowMs) }))
+    .sort((a, b) => a.sinceMs - b.sinceMs);
+}
+
+function listEndOfSupport({ release }: InventoryRow, nowMs: number): readonly Exposure[] {
+  if (release?.supportEndsOn === undefined || !hasSupportEnded(release.supportEndsOn, nowMs)) return [];
+  return [{ kind: 'out-of-support', release, sinceMs: getSupportEndMs(release.supportEndsOn) }];
+}
+
+/** Explains why the missing fixes of a running, enrolled machine are unknown. With `upgrade: command`, its owner has chosen that. */
+export function explainUnreadable(row: InventoryRow, nowMs: number): string | undefined {
+  if (!row.enrolled || row.isStopped === true) return undefined;
+  const { whyUnknown, isCommandOnly } = assessInventoryRow(row, nowMs);
+  return isCommandOnly === true ? undefined : whyUnknown;
+}
+
+/** One failed refresh is no exposure yet. */
+function listUnreadable(row: InventoryRow, nowMs: number): readonly Exposure[] {
+  const why = explainUnreadable(row, nowMs);
+  const sinceMs = row.unreadableSinceMs ?? row.reading?.readAtMs ?? row.checkedAtMs ?? nowMs;
+  return why === undefined || nowMs - sinceMs <= maxInventoryAgeMs ? [] : [{ kind: 'unreadable', why, sinceMs }];
+}
+
+function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Exposure[] {
+  if (reading === undefined) return [];
+  const updates = new Map(reading.updates.map((update) => [stripArchitecture(update.name), update]));
+  const open: readonly OpenFix[] =
+    fixHistory?.open ??
+    [...updates].flatMap(([name, update]) =>
+      update.class === 'security' ? { name, version: update.to, firstSeenAtMs: update.firstSeenAtMs } : [],
+    );
+  const groups = new Map<string, { readonly reason: MissingFixReason; readonly sinceMs: number; readonly names: Set<string> }>();
+  for (const fix of [...open].sort((a, b) => a.firstSeenAtMs - b.firstSeenAtMs)) {
+    const reason = explainMissingFix(fix, updates.get(fix.name), reading);
+    const key = reason.kind === 'withheld' ? reason.cause : reason.kind;
+    const group = groups.get(key) ?? { reason, sinceMs: fix.firstSeenAtMs, names: new Set<string>() };
+    group.names.add(fix.name);
+    groups.set(key, group);
+  }
+  return [...groups.values()].map(({ reason, sinceMs, names }) => ({ ...reason, sinceMs, packages: [...names] }));
+}
+
+function explainMissingFix({ name, isInstalled }: OpenFix, update: PendingUpdate | undefined, reading: UpdateReading): MissingFixReason {
+  const { manualRestartAdvice, heldPackages, keptBack } = reading;
+  const isIn = (names: readonly string[]): boolean => names.some((other) => stripArchitecture(other) === name);
+  if (isInstalled === true) return { kind: 'needs-restart', ...omitUndefined({ manualRestartAdvice }) };
+  if (isIn(heldPackages)) return { kind: 'held' };
+  if (update?.withheld !== undefined) return { kind: 'withheld', cause: update.withheld.cause };
+  if (isIn(keptBack)) return { kind: 'kept-back' };
+  return { kind: update?.skippedByConfig === true ? 'left-out' : 'pending' };
+}
