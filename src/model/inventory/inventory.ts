@@ -55,6 +55,13 @@ export interface InventoryRow {
   readonly cveFixes: readonly CveFix[];
   /** It is missing until the machine has been read, and in what releases up to 0.8.0 stored. */
   readonly fixHistory?: FixHistory;
+  /**
+   * Why proxroll does not patch the machine at all: no entry covers it, the configuration excludes it, or proxroll cannot patch its system,
+   * such as Windows. An excluded node and a selected guest with such a system are still `enrolled`.
+   */
+  readonly exclusion?: 'not-enrolled' | 'excluded' | 'unsupported';
+  /** The hold file that keeps runs away. `node` is set if the file is on a node, whose guests it also holds. */
+  readonly hold?: { readonly path: string; readonly node?: string; readonly untilMs?: number };
   /** True for a guest that is known to be stopped, paused or hibernated. */
   readonly isStopped?: true;
   /** When a refresh first found the guest running after it was last seen stopped. */
@@ -128,6 +135,8 @@ export interface UpdateReading {
   readonly unnamedUpdates?: number;
   /** The packages that have an update which apt does not install, for example because they are on hold. */
   readonly keptBack: readonly string[];
+  /** Those of `keptBack` whose update is a security fix. The field is missing if there are none. */
+  readonly keptBackFixes?: readonly Pick<PendingUpdate, 'name' | 'from' | 'to'>[];
   /** The packages on hold (`apt-mark hold`), with or without an update. */
   readonly heldPackages: readonly string[];
   /** Why the machine needs a restart. The list is empty if it needs none. */
