@@ -61,6 +61,7 @@ export class BootSimulator {
     saveReplicationTimes(world);
     node.power = 'off';
     node.hasSeenAllNodes = false;
+    node.firmwareMs = 0;
     world.log.record({ type: 'node.down', node: node.name, how });
     for (const process of node.processes) process.end('power');
     node.processes.clear();
@@ -96,6 +97,7 @@ export class BootSimulator {
       const why = node.badKernels.has(kernel)
         ? `hangs as kernel ${kernel} boots`
         : `stops in emergency mode: the disk of ${absent ?? ''} is gone`;
+      node.firmwareMs = 0;
       world.log.record({ type: 'node.hung', node: node.name, why, ...(node.badKernels.has(kernel) ? { kernel } : {}) });
       return;
     }
@@ -213,6 +215,7 @@ export class BootSimulator {
     const { boots } = node;
     this.#world.timers.after(afterMs, () => {
       if (node.power !== 'off' || node.boots !== boots) return;
+      if (how === 'reboot') node.firmwareMs = afterMs;
       this.cameUp(node, how === 'soft-reboot' ? `${node.bootId.split('+')[0] ?? ''}+${node.softReboots + 1}` : undefined, how);
     });
   }

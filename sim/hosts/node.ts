@@ -97,6 +97,8 @@ export class SimNode {
   bootId = '';
   /** The time at which user space started. */
   bootedAtMs = 0;
+  /** The time from the last reset to the kernel's start, as UEFI reports it. */
+  firmwareMs = 0;
   /** The time at which the kernel started, if there has been a soft reboot since. */
   kernelAtMs: number | undefined;
   /** The kernel that `kexec --load` has loaded. */

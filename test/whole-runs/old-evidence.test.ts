@@ -51,17 +51,21 @@ test('after the window, no container is restarted to bring it home', async () =>
   assert.notEqual(world.guest(110).node, 'pve2');
 });
 
-test('a kernel that starts hours late stays suspect, but its node gets its guests back', async () => {
-  const { until, type, listBoots, world, readStatus } = await installSlowNode(240, 'windows: [sun 04:00-20:00]');
-  await until(10, '11:00');
-  await type('notify plan');
-  await until(10);
-  assert.equal(world.guest(102).node, 'pve2');
-  assert.deepEqual(listBoots(), [0, 1, 0]);
-  const status = await readStatus();
-  assert.match(status, /--accept pve2\/failed-kernel/);
-  assert.doesNotMatch(status, /has not come back/);
-});
+for (const time of ['04:45', '08:10'])
+  test(`a kernel that starts only after a power cycle at ${time} stays suspect, but its node gets its guests back`, async () => {
+    const { until, type, listBoots, world, readStatus } = await installSlowNode(2, 'windows: [sun 04:00-20:00]');
+    world.node('pve2').nextBoot = { afterMs: Infinity };
+    await until(10, time);
+    world.nodeCameUp('pve2');
+    await until(10, '11:00');
+    await type('notify plan');
+    await until(10);
+    assert.equal(world.guest(102).node, 'pve2');
+    assert.deepEqual(listBoots(), [0, 1, 0]);
+    const status = await readStatus();
+    assert.match(status, /--accept pve2\/failed-kernel/);
+    assert.doesNotMatch(status, /has not come back/);
+  });
 
 test('a late return does not replace the review of the first node', async () => {
   const { until, listPauses } = await installSlowNode(50, 'after_first_node: wait');

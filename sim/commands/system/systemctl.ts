@@ -185,6 +185,7 @@ function showManager(process: SimProcess, requested: readonly string[]): number 
   const { node } = process;
   const startedMs = node.kernelAtMs === undefined ? 4_000 : node.bootedAtMs - node.kernelAtMs;
   const values = {
+    FirmwareTimestampMonotonic: Math.round(node.firmwareMs * 1000),
     UserspaceTimestampMonotonic: Math.round(startedMs * 1000),
     ...(node.pve === 9 ? { SoftRebootsCount: node.softReboots } : {}),
   };

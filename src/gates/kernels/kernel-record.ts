@@ -46,7 +46,9 @@ export function advanceKernelRecord(record: KernelRecord, event: KernelEvent): K
       return record.failure?.silentAtMs === undefined ? record : withFailure(undefined);
     case 'returned-late':
       if (record.failure?.cause !== 'no-return') return record;
-      return withFailure(event.wasOnlySlow ? undefined : { ...record.failure, detail: 'it took hours to come back from its reboot' });
+      return withFailure(
+        event.wasOnlySlow ? undefined : { ...record.failure, detail: 'it came back late from its reboot, possibly after a power cycle' },
+      );
     case 'accepted':
       return { ...record, baseline: event.baseline, acceptedIds: event.acceptedIds };
     case 'soaked':

@@ -1,6 +1,6 @@
 /** Decides when the timer continues a run that has paused because a node took too long to reboot. */
 
-/** Slow firmware explains a return this long after the pause. A kernel that starts even later has probably needed a power cycle. */
+/** For this long after the pause, the node is polled, and the run is still near its scheduled time. */
 const graceMs = 2 * 3_600_000;
 const pollMs = 10 * 60_000;
 /** An attempt that has left the run paused, as a busy cluster does, is repeated by the hourly check. */
@@ -31,6 +31,22 @@ export function findNextPollMs(pausedAtMs: number, nowMs: number): number | unde
   return nowMs >= pausedAtMs && nowMs + pollMs <= pausedAtMs + graceMs ? nowMs + pollMs : undefined;
 }
 
-export function wasBootOnlySlow(sincePauseMs: number, uptimeMs: number): boolean {
-  return sincePauseMs - uptimeMs <= graceMs;
+export interface LateBoot {
+  readonly deadlineMs: number;
+  readonly sincePauseMs: number;
+  readonly uptimeMs: number;
+  readonly firmwareMs: number;
+  /** The time from the old boot's last log entry to this boot's first, if the node's journal has both. */
+  readonly logGapMs: number | undefined;
+}
+
+/**
+ * A kernel that hangs leaves no log, and its power cycle restarts every counter. So a boot was only slow if the shutdown, the firmware and
+ * the running kernel leave no more time unexplained than a punctual reboot may take.
+ */
+export function wasBootOnlySlow({ deadlineMs, sincePauseMs, uptimeMs, firmwareMs, logGapMs }: LateBoot): boolean {
+  const sinceRequestMs = deadlineMs + sincePauseMs;
+  // A long shutdown shortens the gap in the log. A negative gap comes from a wrong clock, and so may a firmware time that exceeds the reboot.
+  const unloggedMs = Math.min(sinceRequestMs - uptimeMs, logGapMs === undefined || logGapMs < 0 ? Infinity : logGapMs);
+  return unloggedMs - (firmwareMs > sinceRequestMs ? 0 : firmwareMs) <= deadlineMs;
 }

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { commandTimeoutsMs, readOnlyCommand, type HostShell } from '../../../../clients/core/command.ts';
 import { jsonQuery, parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
-import { nonEmptyLines, rawQuery, runQueries, textQuery, type Query } from '../../../../clients/core/query.ts';
+import { matchOutputOrThrow, nonEmptyLines, rawQuery, runQueries, textQuery, type Query } from '../../../../clients/core/query.ts';
 import type { BootHistory, JournaledBoot } from '../../../../model/kernels/boot-history.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { combineQueryResults, mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
@@ -90,6 +90,13 @@ export const bootKernelsQuery: Query<ReadonlyMap<string, string>> = rawQuery(
     const banners = nonEmptyLines(stdout).map((line) => parseJsonOutput(bannerSchema, line, source));
     return new Map(banners.map(({ _BOOT_ID, MESSAGE }) => [_BOOT_ID, MESSAGE.split(' ')[2] ?? '']));
   },
+);
+
+/** Reads the milliseconds from the last reset to the kernel's start. Firmware that does not report them, such as a BIOS, gives 0. */
+export const firmwareDurationQuery: Query<number> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', '--property=FirmwareTimestampMonotonic'),
+  (text, source) =>
+    Number(matchOutputOrThrow(text, /^FirmwareTimestampMonotonic=(\d{1,15})$/m, 'FirmwareTimestampMonotonic', source)[0]) / 1000,
 );
 
 /** @throws ShellError if the node does not respond at all. */

@@ -32,9 +32,13 @@ import { withAddedPackages } from '../../../../engine/turns/machine-changes.ts';
 import { rich } from '../../../../model/text/rich-text.ts';
 import { findOverdueReboot } from '../../../../engine/paused-runs/returned-node.ts';
 import { wasBootOnlySlow } from '../../../../gates/run-control/late-return.ts';
-import { isRunUnattended } from '../../../../engine/journal/run-state.ts';
+import { getStepRecoveryData, isRunUnattended } from '../../../../engine/journal/run-state.ts';
 import { readTimeline } from '../../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../../model/time/age.ts';
+import { runQueries } from '../../../../clients/core/query.ts';
+import { getHostShell } from '../../../../engine/context/run-context.ts';
+import { journalBootsQuery, firmwareDurationQuery } from '../../clients/boot/boot-history.ts';
+import { isSameBootIgnoringSoftReboots } from '../../../../clients/linux/host.ts';
 
 declare module '../../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -107,7 +111,19 @@ export async function recordLateReturn(node: string, uptimeS: number, context: R
   const state = context.state();
   if (state.paused === undefined || !isRunUnattended(state) || findOverdueReboot(state)?.node !== node) return;
   const { config } = context.runtime;
-  const wasOnlySlow = wasBootOnlySlow(measureAge(readTimeline(context), state.paused.atMs).ms, uptimeS * 1000);
+  const { firmware, boots } = await runQueries(getHostShell(context, node), { firmware: firmwareDurationQuery, boots: journalBootsQuery });
+  const oldBootId = String(getStepRecoveryData(state, buildNodeStepId(node, 'reboot'))?.['bootId']);
+  const [previous, current] = valueOrDefault(boots, []).slice(-2);
+  const wasOnlySlow = wasBootOnlySlow({
+    deadlineMs: config.deadlines.reboot * 60_000,
+    sincePauseMs: measureAge(readTimeline(context), state.paused.atMs).ms,
+    uptimeMs: uptimeS * 1000,
+    firmwareMs: valueOrDefault(firmware, 0),
+    logGapMs:
+      previous && current && isSameBootIgnoringSoftReboots(previous.bootId, oldBootId)
+        ? current.firstEntryMs - previous.lastEntryMs
+        : undefined,
+  });
   await advanceRecordOfRun(node, context, () => [{ type: 'returned-late', wasOnlySlow }]);
   await context.record({
     type: 'warned',
