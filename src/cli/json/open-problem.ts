@@ -2,7 +2,7 @@
 import { problemKinds } from '../../model/records/machine-record.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import type { AdviceStep } from '../../model/text/advice-steps.ts';
-import { flag, list, number, object, oneOf, optional, text } from './json-type.ts';
+import { flag, internalField, list, number, object, oneOf, optional, text } from './json-type.ts';
 
 const adviceStep = object<AdviceStep>({
   text: [text, 'What the step is for. It is empty if the command needs no introduction.'],
@@ -23,4 +23,5 @@ export const openProblem = object<MachineProblem>({
   isUnwatched: [flag, 'True if the machine is excluded from patching, and therefore no longer inspected.'],
   sinceMs: [number, 'When the problem began.'],
   run: [optional(text), 'The run that the summary comes from.'],
+  facts: internalField,
 });

@@ -2,6 +2,7 @@
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { type MachineRecord, findDamagingTurn } from '../../model/records/machine-record.ts';
+import { listOpenProblems, omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import { matchRecordsToGuests } from './match-cluster.ts';
 import { addCopiesOfRun, forgetForeignCopies, listCopiesBeforeTurn, releaseCopies } from './run-copies.ts';
 import { updateDoubt, updateFailedRollback, updateFaults } from './run-faults.ts';
@@ -56,6 +57,11 @@ export function applyRunToRecords(records: readonly MachineRecord[], state: RunS
     if (known !== undefined || !ended.has(record.title)) return record;
     return { ...applyRunToRecord(record, state), includedTurns: { ...others, [state.run]: state.copyChecks?.length ?? 0 } };
   });
+}
+
+/** Lists the problems that this run alone has left, whatever was open before or has ended since. */
+export function listProblemsOfRun(state: RunState): readonly MachineProblem[] {
+  return omitRepeatedProblems(listOpenProblems(applyRunToRecords([], state)));
 }
 
 /** A turn counts once, unless the run's final health check has found something new. */

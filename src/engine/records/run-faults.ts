@@ -17,6 +17,7 @@ import { wasRolledBack } from '../turns/machine-changes.ts';
 import { getVersionKey } from '../../gates/failure-limits/failure-limit.ts';
 import { findScheduleOfRun } from '../paused-runs/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
+import { buildTurnBrief } from './turn-brief.ts';
 import { divideNotes } from './turn-notes.ts';
 import { listRemainingCauses } from '../../model/run/event.ts';
 import { formatHookRecordTitle, hasHookSucceeded } from '../../model/hooks/hook.ts';
@@ -233,8 +234,8 @@ function describeTurn(
     state.copyChecks?.flatMap(({ subject, copy }) => (subject === record.title ? copy : [])),
   );
   const sinceMs = state.nodesDone.find(({ node }) => node === record.title)?.atMs ?? state.lastAtMs;
-  const pool = omitUndefined({ faultyPool: findFaultyPool(record.title, state) });
-  const fault = { ...texts, ...pool, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
+  const facts = omitUndefined({ brief: buildTurnBrief(notes, record.title, state), faultyPool: findFaultyPool(record.title, state) });
+  const fault = { ...texts, ...facts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
   const refreshError = (findNodeLimit(state, record.title) ?? notes[0])?.evidence;
   return {

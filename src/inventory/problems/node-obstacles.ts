@@ -36,19 +36,21 @@ export function recheckNodeObstacle(
       const advice = toAdviceSteps(
         rich`wait for the timer, or patch it now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
       );
-      return { ...work, cause: endedCause, advice, obstacle: { checks } };
+      return { ...work, brief: undefined, cause: endedCause, advice, obstacle: { checks } };
     }
     if (redact(now.headline) === headline) return work;
     // The checks take an unfinished run's own changes for obstacles, and would advise ending the HA maintenance of a damaged node.
     if (hasUnfinishedRun)
       return {
         ...work,
+        brief: undefined,
         cause: unfinishedRunCause,
         advice: toAdviceSteps(rich`to see that run: ${cmd`proxroll status`}`),
         obstacle: { checks },
       };
     return {
       ...work,
+      brief: undefined,
       cause: toSingleLine(redact(describeObstacle(now)), maxReasonLength),
       advice: toAdviceSteps(replaceInText(now.advice, redact)),
       obstacle: { checks, headline: redact(now.headline) },

@@ -47,12 +47,14 @@ function updateCause(work: UnfinishedWork, row: InventoryRow | undefined, { repo
     return {
       ...work,
       refreshError: undefined,
+      brief: undefined,
       cause: 'its package lists could not be refreshed then, and not every repository works yet',
       advice: repositoryFault?.advice ?? [{ text: 'to see the present error', command: 'proxroll updates --refresh' }],
     };
   return {
     ...work,
     refreshError: undefined,
+    brief: undefined,
     cause: 'its package lists could not be refreshed then; that has worked since, and its updates wait for the next run',
     advice: [{ text: 'to catch up now', command: `proxroll run${formatScheduleOption(work.schedule)} --now` }],
   };

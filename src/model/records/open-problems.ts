@@ -5,7 +5,7 @@ import { formatAdviceLine, toAdviceSteps, type AdviceStep } from '../text/advice
 import { formatUtcMinute, pluralize } from '../text/format.ts';
 import { describeCopy, isSavedState, type GuestCopy } from './guest-copy.ts';
 import { listHeldCopies } from './held-copies.ts';
-import type { Fault, UnverifiedTurn } from './turn-facts.ts';
+import type { Fault, TurnBrief, UnverifiedTurn } from './turn-facts.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatGuestRollbackCommand } from '../run/guest-rollback.ts';
 import { listRollbackSnapshots } from './rollback-snapshots.ts';
@@ -30,6 +30,20 @@ export interface MachineProblem {
   readonly faultyPool?: string;
   readonly sinceMs: number;
   readonly run?: string;
+  /** Without these, the problem is worded from its kind and its summary. */
+  readonly facts?: ProblemFacts;
+}
+
+export interface ProblemFacts extends Partial<TurnBrief> {
+  readonly code?: string;
+  /** Set for damage that no step has reported. */
+  readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
+  /** True if the machine is not known to work, because of this problem or another. */
+  readonly isUnverified?: true;
+  /** True while a copy holds what the rollback has discarded. */
+  readonly isSaved?: true;
+  /** The copy from before the problem. Without `snapshot`, it is a backup. */
+  readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
 }
 
 export const problemLabels: Readonly<Record<ProblemKind, string>> = {
@@ -74,7 +88,9 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
       return listWork('failed');
     case 'unpatched':
       // The outage explains the skip of a run better than apt's error does.
-      return outage === undefined ? listWork('skipped') : [{ ...listWork('skipped')[0], ...outage }, ...listWork('skipped')];
+      return outage === undefined
+        ? listWork('skipped')
+        : [{ ...listWork('skipped')[0], ...outage, brief: undefined }, ...listWork('skipped')];
     case 'repository':
       return repositoryFault === undefined ? [] : [repositoryFault];
     case 'copy':
@@ -98,6 +114,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
     vmid: record.guest?.vmid,
     run: first.run || undefined,
     faultyPool: first.faultyPool,
+    facts: collectFacts(record, first, held),
     remedy: formatAdviceLine(steps) || undefined,
     evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,
@@ -107,6 +124,30 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const summary =
     kind === 'copy' && others.length > 0 ? `${first.cause} (and ${pluralize(others.length, 'similar problem')})` : first.cause;
   return [{ machine: record.title, kind, summary, steps, sinceMs: Math.min(...faults.map(({ sinceMs }) => sinceMs)), ...details }];
+}
+
+function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly GuestCopy[]): ProblemFacts {
+  const own = held.filter(({ name = '', isMissing }) => isMissing !== true && fault.copies?.includes(name));
+  const snapshot = listRollbackSnapshots(record)
+    .filter((copy) => own.includes(copy))
+    .at(-1);
+  const copy = snapshot ?? own.find(({ backup }) => backup !== undefined);
+  return {
+    ...fault.brief,
+    ...omitUndefined({
+      code: fault.code,
+      state: findState(record, fault),
+      isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
+      isSaved: record.copies?.some((one) => isSavedState(one) && one.run === fault.run && one.isMissing !== true) || undefined,
+      wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: snapshot?.name }) },
+    } as const),
+  };
+}
+
+function findState({ ignoredShutdown, autostartOff }: MachineRecord, fault: AnyFault): ProblemFacts['state'] {
+  if (fault === ignoredShutdown?.outage) return 'stopped';
+  if (fault === autostartOff) return 'autostart-off';
+  return fault.isLate && 'failed-later';
 }
 
 function listCopyAdvice(copy: GuestCopy, record: MachineRecord): readonly AdviceStep[] {

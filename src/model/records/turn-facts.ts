@@ -7,7 +7,22 @@ export const adviceSchema = z.array(z.object({ text: z.string(), command: z.stri
 export const faultSchema = z.object({ code: z.string().optional(), cause: z.string(), advice: adviceSchema, sinceMs: z.number() });
 export type Fault = Readonly<z.infer<typeof faultSchema>>;
 
+const turnBriefSchema = z.object({
+  /** The turn's first cause. */
+  headline: z.string(),
+  evidence: z.string().optional(),
+  /** A later failure that the advice is about, such as that of the rollback. */
+  setback: z.string().optional(),
+  /** True if the turn has shown that the update was not the cause. */
+  isUpdateCleared: z.literal(true).optional(),
+  /** The period whose writes a rollback has discarded, and how many updates it has taken back. */
+  rollback: z.object({ fromMs: z.number(), toMs: z.number(), updateCount: z.number() }).optional(),
+});
+export type TurnBrief = Readonly<z.infer<typeof turnBriefSchema>>;
+
 const turnFaultSchema = faultSchema.extend({
+  /** The parts of `cause` as data, so whatever replaces that must drop this. Releases up to 0.8.0 did not store it. */
+  brief: turnBriefSchema.optional(),
   run: z.string(),
   /** The snapshots and backups from before the turn, oldest first. */
   copies: z.array(z.string()).readonly(),

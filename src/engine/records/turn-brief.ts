@@ -1,0 +1,38 @@
+/** Extracts the facts from which a turn's problem is worded in short. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { MachineStepName } from '../../model/plan/machine-steps.ts';
+import type { TurnBrief } from '../../model/records/turn-facts.ts';
+import type { Cause } from '../../model/run/cause.ts';
+import type { RunState } from '../journal/run-state.ts';
+import { wasRolledBack } from '../turns/machine-changes.ts';
+import { isStepOfKind } from '../turns/turn-progress.ts';
+import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
+
+export function buildTurnBrief(notes: readonly Cause[], title: string, state: RunState): TurnBrief | undefined {
+  const [first] = notes;
+  if (first === undefined) return undefined;
+  const advised = notes.find(({ advice, copy }) => advice !== undefined && copy === undefined);
+  return {
+    headline: first.headline,
+    ...omitUndefined({
+      evidence: first.evidence || undefined,
+      setback: advised === first || advised?.code === 'turn.undone' ? undefined : advised?.headline,
+      isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
+      rollback: findRollback(title, state),
+    } as const),
+  };
+}
+
+function findRollback(title: string, state: RunState): TurnBrief['rollback'] {
+  if (!wasRolledBack(title, state)) return undefined;
+  const done = [...state.steps.values(), ...state.droppedSteps].flatMap((known) =>
+    known.step.node === title && known.status === 'done' ? known : [],
+  );
+  const findStep = (name: MachineStepName) => done.find(({ step }) => isStepOfKind(step, name));
+  const [snapshot, plan] = [findStep('snapshot'), findMachinePlan(title, state)];
+  // An interrupted first attempt may already have created the snapshot.
+  const fromMs = snapshot?.firstAtMs ?? snapshot?.startedAtMs ?? state.guestRollback?.snapshotAtMs;
+  const toMs = findStep('roll-back')?.startedAtMs;
+  if (fromMs === undefined || toMs === undefined) return undefined;
+  return { fromMs, toMs, updateCount: plan === undefined ? 0 : listSuspectedUpdates(plan, state).length };
+}

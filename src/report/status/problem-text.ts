@@ -1,0 +1,145 @@
+/** Words a machine's problem for somebody who has just woken up. `status`, the web UI and the messages all show this text. */
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
+import { isHookRecordTitle } from '../../model/hooks/hook.ts';
+import type { MachineProblem, ProblemFacts } from '../../model/records/open-problems.ts';
+import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
+import type { AdviceStep } from '../../model/text/advice-steps.ts';
+import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
+import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { capitalizeSentence } from '../terminal/text-layout.ts';
+import { formatPastPeriod, formatPastTime } from './past-times.ts';
+
+/** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
+export type Urgency = 'down' | 'waits' | 'none';
+
+export interface ProblemText {
+  /** A clause that names the machine, without a full stop. */
+  readonly headline: string;
+  /** One or two sentences. They may quote the machine. */
+  readonly details: readonly string[];
+  /** The best way forward. A text before a command has no closing punctuation, and any further step only adds a command. */
+  readonly advice: readonly AdviceStep[];
+  readonly urgency: Urgency;
+}
+
+const maxEvidenceLength = 160;
+
+export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
+  const [condition, urgency] = judgeCondition(problem);
+  const { machine, isUnwatched } = problem;
+  const toSentence = (text: string): string => `${capitalizeSentence(text, [machine])}${/[.…]$/.test(text) ? '' : '.'}`;
+  return {
+    headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
+    details: [describeCause(problem), describeConsequence(problem, nowMs)].flatMap((text) => (text ? toSentence(text) : [])),
+    advice: chooseAdvice(problem, nowMs).map((step) => ({
+      ...step,
+      text: step.command === undefined ? toSentence(step.text) : capitalizeSentence(step.text, [machine]),
+    })),
+    urgency: isUnwatched === true ? 'none' : urgency,
+  };
+}
+
+/** Returns `wiki` for `ct 104 (wiki)`. Commands use the VMID, because names need not be unique. */
+export function getShortName(title: string): string {
+  return parseGuestTitle(title)?.name ?? title;
+}
+
+function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
+  const { machine, kind, facts = {} } = problem;
+  switch (kind) {
+    case 'damage':
+      return judgeDamage(problem);
+    case 'worse':
+      return ['has got worse on its new kernel', 'waits'];
+    case 'failure':
+      if (isHookRecordTitle(machine)) return ['has failed', 'waits'];
+      return [worksAfterRollback(problem) ? 'was rolled back and works' : 'has an update that did not succeed', 'none'];
+    case 'doubt':
+      return [`may be broken after its ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
+    case 'unpatched':
+      return [facts.code === 'restart.due' || facts.code === 'restart.withheld' ? 'still needs a restart' : 'was not patched', 'none'];
+    case 'possibly-worse':
+      return ['may have got worse on its new kernel', 'none'];
+    case 'repository':
+      return ['has a broken package repository', 'none'];
+    case 'copy':
+      return ['has a snapshot or backup that was not deleted', 'none'];
+  }
+}
+
+function judgeDamage(problem: MachineProblem): readonly [string, Urgency] {
+  const { facts = {}, isUnconfirmed, isOnlyHalfInstalled } = problem;
+  if (facts.state === 'stopped') return ['is down', 'down'];
+  if (facts.state === 'autostart-off') return ['will not start at boot', 'waits'];
+  if (isOnlyHalfInstalled === true) return ['has half-installed packages', 'waits'];
+  if (isDown(problem)) return [facts.rollback === undefined ? 'is down after its update' : 'is still down after its rollback', 'down'];
+  if (facts.code === 'host.silent') return ['stopped answering during its update', 'down'];
+  return [isUnconfirmed === true ? 'may need repair after its update' : 'needs repair', 'waits'];
+}
+
+/** A node that fails its verification usually still runs its guests. */
+function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state } = {} }: MachineProblem): boolean {
+  if (kind !== 'damage' || isOnlyHalfInstalled === true) return false;
+  return code === 'reboot.deadline' || (vmid !== undefined && (code === 'rejoin.deadline' || state === 'failed-later'));
+}
+
+function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
+  return kind === 'failure' && facts?.rollback !== undefined && facts.isUnverified !== true;
+}
+
+/** A record of an earlier release has only the summary. */
+function describeCause(problem: MachineProblem): string {
+  const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
+  // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
+  if (code !== 'rejoin.deadline' || vmid === undefined || faultyPool !== undefined || evidence === undefined)
+    return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
+  return problem.kind === 'failure'
+    ? `its update had broken it (${quote(evidence)})`
+    : `the last check found that ${quote(present ?? evidence)}`;
+}
+
+function quote(evidence: string): string {
+  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength);
+}
+
+function describeConsequence({ kind, evidence, facts = {} }: MachineProblem, nowMs: number): string | undefined {
+  const { code, rollback, isSaved, setback } = facts;
+  if (rollback !== undefined)
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'set aside' : 'lost'}`;
+  const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
+  return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
+}
+
+function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceStep[] {
+  const { machine, vmid, kind, steps, facts = {} } = problem;
+  const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
+  if (worksAfterRollback(problem) && facts.setback === undefined) {
+    if ((facts.rollback?.updateCount ?? 0) < 2) return [{ text: 'nothing needs doing now. For the details, run', command: showAll }];
+    const text = 'if you know which package broke it, name it, so that the rest is installed';
+    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }];
+  }
+  if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
+  const end = steps.findIndex(({ text }, index) => index > 0 && text !== '');
+  const first = end === -1 ? steps : steps.slice(0, end);
+  // A command that discards data is shown only together with its alternatives.
+  if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
+    return [{ text: 'to see how to repair it, run', command: showAll }];
+  return first.map((step, index) => (index === 0 && step.text === '' ? { ...step, text: 'run' } : step));
+}
+
+/** Going back helps only against the update's own damage, and only if it has not just been tried. */
+function isWayBackBest(problem: MachineProblem): boolean {
+  const { faultyPool, facts: { rollback, setback, isUpdateCleared } = {} } = problem;
+  return isDown(problem) && [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
+}
+
+function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
+  const time = formatPastTime(atMs, nowMs);
+  if (snapshot === undefined)
+    return { text: `for the commands that restore its backup from ${time}, run`, command: `proxroll updates ${guest}` };
+  return {
+    text: `to undo the update and everything else since ${time}, run`,
+    command: String(formatGuestRollbackCommand({ guest, snapshot })),
+  };
+}
