@@ -15,6 +15,13 @@ export function formatWeekdayTime(ms: number): string {
   return `${toLocalDate(ms).toUTCString().slice(0, 3)} ${formatTimeOfDay(ms)}`;
 }
 
+/** A weekday alone would be ambiguous for a time that is further away than this. */
+const maxWeekdayDistanceMs = 7 * 24 * 3_600_000;
+
+export function formatScheduledStart(startsMs: number, nowMs: number): string {
+  return startsMs - nowMs > maxWeekdayDistanceMs ? formatDateTime(startsMs) : formatWeekdayTime(startsMs);
+}
+
 /** Formats a timestamp as `11:40`. */
 export function formatTimeOfDay(ms: number): string {
   const date = toLocalDate(ms);

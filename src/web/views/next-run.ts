@@ -7,17 +7,11 @@ import type { WebUiViewData } from '../page-data.ts';
 import { renderButtons, type Button, type WebUiUser } from './buttons.ts';
 import { formatAge, renderBadge } from './components.ts';
 import { renderLastRunLine } from './runs/last-run.ts';
-import {
-  createApprovalButton,
-  createHoldButton,
-  createStartButton,
-  describeLatestPlan,
-  formatScheduledStart,
-  isPlanOutdated,
-} from './plan/plan-buttons.ts';
+import { createApprovalButton, createHoldButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan/plan-buttons.ts';
 import { groupBlockingFindings, groupWarnings } from './plan/plan.ts';
 import { isCheckRunning, isRunStarting } from './start-notices.ts';
 import { findNextSchedule } from '../schedule-facts.ts';
+import { formatScheduledStart } from '../../report/terminal/time-format.ts';
 
 const maxListedHolds = 4;
 

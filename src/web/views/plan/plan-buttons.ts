@@ -6,7 +6,7 @@ import { isBlockingFinding } from '../../../model/run/finding.ts';
 import { formatList } from '../../../model/text/format.ts';
 import { formatExpectedDowntime } from '../../../notifications/upcoming-run-message.ts';
 import { formatPlanSummary } from '../../../report/plan/plan.ts';
-import { formatDateTime, formatWeekdayTime } from '../../../report/terminal/time-format.ts';
+import { formatWeekdayTime, formatScheduledStart } from '../../../report/terminal/time-format.ts';
 import { listDisplayedRuns, type OfferedPlan, type WebUiStoredData, type WebUiViewData } from '../../page-data.ts';
 import { selectTimerFacts } from '../../schedule-facts.ts';
 import type { Button } from '../buttons.ts';
@@ -91,13 +91,6 @@ export function createApprovalButton({ plan, digest }: OfferedPlan, { rootFacts,
   if (approved?.digest === digest) return { action: 'withdraw', label: 'Withdraw the approval', fields: omitUndefined({ schedule }) };
   if (isEmptyPlan(plan) || requiresApproval !== true || nextRunAtMs === undefined) return undefined;
   return createApproveButton(digest, formatScheduledStart(nextRunAtMs, nowMs), schedule);
-}
-
-/** A weekday alone would be ambiguous for a time that is further away than this. */
-const maxWeekdayDistanceMs = 7 * 24 * 3_600_000;
-
-export function formatScheduledStart(startsMs: number, nowMs: number): string {
-  return startsMs - nowMs > maxWeekdayDistanceMs ? formatDateTime(startsMs) : formatWeekdayTime(startsMs);
 }
 
 /** @param start - Names the scheduled run, such as `Sun 04:00`. */

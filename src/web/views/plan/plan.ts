@@ -4,7 +4,7 @@ import { pluralize } from '../../../model/text/format.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { diffPlans } from '../../../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type Plan } from '../../../model/plan/plan.ts';
-import { formatDateTime, formatRoundedMinutes } from '../../../report/terminal/time-format.ts';
+import { formatDateTime, formatRoundedMinutes, formatScheduledStart } from '../../../report/terminal/time-format.ts';
 import { estimateGuestDowntimes, estimateNodeUpdateDurationMs } from '../../../report/estimates/estimates.ts';
 import { groupSimilarFindings, sortFindingsBySeverity, formatFindingTitle } from '../../../report/plan/findings.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
@@ -23,7 +23,7 @@ import { findUnfinishedDisplayedRun, listDisplayedRuns, type WebUiViewData } fro
 import { selectTimerFacts } from '../../schedule-facts.ts';
 import { checkForUpdatesButton, renderButtons, renderActionForm, type WebUiUser } from '../buttons.ts';
 import { formatRoughDuration, renderNote, renderTiles } from '../components.ts';
-import { createApprovalButton, createStartButton, describeLatestPlan, formatScheduledStart, isPlanOutdated } from './plan-buttons.ts';
+import { createApprovalButton, createStartButton, describeLatestPlan, isPlanOutdated } from './plan-buttons.ts';
 import { renderPlannedPackages } from './plan-packages.ts';
 import { isCheckRunning, isRunStarting, renderStartNotices } from '../start-notices.ts';
 import { describePlannedHook } from '../../../model/hooks/hook.ts';

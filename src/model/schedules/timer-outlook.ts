@@ -1,0 +1,43 @@
+/** Says what the timer will do next, so that a view can tell the updates that need a person from those that only need time. */
+import { z } from 'zod';
+import { isWatched } from '../inventory/status.ts';
+import { omitUndefined } from '../omit-undefined.ts';
+import type { MachineProblem } from '../records/open-problems.ts';
+import { isScheduleFailing } from './failing-schedule.ts';
+import type { ScheduleStatus } from './schedule-status.ts';
+
+const comingStartSchema = z.object({
+  schedule: z.string(),
+  atMs: z.number(),
+  /** What has to end or happen for a run to begin then. */
+  obstacle: z.enum(['approval', 'hold', 'unfinished-run', 'configuration']).optional(),
+});
+
+export const timerOutlookSchema = z.object({
+  /** The next start of each schedule, earliest first. There is none while the timer is off. */
+  starts: z.array(comingStartSchema).readonly(),
+  failingSchedules: z.number(),
+});
+
+export type ComingStart = Readonly<z.infer<typeof comingStartSchema>>;
+export type TimerOutlook = Readonly<z.infer<typeof timerOutlookSchema>>;
+
+export function buildTimerOutlook(schedules: readonly ScheduleStatus[], problems: readonly MachineProblem[], nowMs: number): TimerOutlook {
+  return {
+    starts: schedules.flatMap((schedule) => findComingStart(schedule) ?? []).sort((a, b) => a.atMs - b.atMs),
+    failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(isWatched), nowMs)).length,
+  };
+}
+
+function findComingStart(status: ScheduleStatus): ComingStart | undefined {
+  const { name: schedule, resumesAtMs, nextRunAtMs } = status;
+  if (resumesAtMs !== undefined) return { schedule, atMs: resumesAtMs };
+  return nextRunAtMs === undefined ? undefined : { schedule, atMs: nextRunAtMs, ...omitUndefined({ obstacle: findObstacle(status) }) };
+}
+
+function findObstacle({ blockers, missesWindow, heldUpBy, isOnHold, requiresApproval, approval }: ScheduleStatus): ComingStart['obstacle'] {
+  if (blockers !== undefined || missesWindow === true) return 'configuration';
+  if (heldUpBy !== undefined) return 'unfinished-run';
+  if (isOnHold === true) return 'hold';
+  return requiresApproval && approval === undefined ? 'approval' : undefined;
+}

@@ -1,0 +1,133 @@
+/** Answers "is all well?" for the whole site. `status`, `updates`, the overview and the dashboards begin with this verdict. */
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import {
+  coverageLabels,
+  coverages,
+  needsAttention,
+  summarizeRows,
+  type AttentionLevel,
+  type SummarizedRow,
+} from '../../model/inventory/machine-summary.ts';
+import { assessInventory, isProblemOfRow, isWatched } from '../../model/inventory/status.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { formatList, pluralize } from '../../model/text/format.ts';
+import { formatScheduledStart } from '../terminal/time-format.ts';
+
+/** The texts are sentences without their full stop. They name no machine. */
+export interface SiteVerdict {
+  readonly level: Exclude<AttentionLevel, 'unchecked'>;
+  readonly headline: string;
+  /** It is missing if the state of the timer is unknown. */
+  readonly nextRun: string | undefined;
+  /** Counts the machines that the headline does not cover, if there are any. */
+  readonly unchecked: string | undefined;
+}
+
+/** A fact is `undefined` if it cannot be read. */
+export interface SiteFacts {
+  readonly rows: readonly SummarizedRow[] | undefined;
+  readonly problems: readonly MachineProblem[] | undefined;
+  readonly timer: TimerOutlook | undefined;
+  readonly guestListError?: string | undefined;
+  /** True if the rows are only those that an account may see. */
+  readonly isRestricted?: boolean;
+}
+
+export function judgeInventory(
+  inventory: QueryResult<Inventory>,
+  problems: readonly MachineProblem[],
+  timer: TimerOutlook | undefined,
+  nowMs: number,
+): SiteVerdict {
+  if (!inventory.known) return judgeSite({ rows: undefined, problems, timer }, nowMs);
+  const rows = summarizeRows(assessInventory(inventory.value, nowMs, problems).rows, timer, nowMs);
+  return judgeSite({ rows, problems, timer, guestListError: inventory.value.guestListError }, nowMs);
+}
+
+export function judgeSite(facts: SiteFacts, nowMs: number): SiteVerdict {
+  const [level, headline] = findFault(facts) ?? findGap(facts) ?? describeSoundSite(facts);
+  return { level, headline, nextRun: facts.timer && describeNextRun(facts.timer, nowMs), unchecked: describeUnchecked(facts) };
+}
+
+/** Returns a line such as `All 7 running machines are up to date. Next run: Tue 03:00.` */
+export function formatVerdict({ headline, nextRun }: SiteVerdict): string {
+  return `${headline}.${nextRun === undefined ? '' : ` ${nextRun}.`}`;
+}
+
+type Judgement = readonly [SiteVerdict['level'], headline: string];
+
+function findFault(facts: SiteFacts): Judgement | undefined {
+  const { rows = [], problems = [], timer } = facts;
+  // A certificate or a network device can have a problem, but has no row.
+  const others = problems.filter((problem) => isWatched(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)));
+  const count = rows.filter(({ summary }) => needsAttention(summary.level)).length + new Set(others.map(({ machine }) => machine)).size;
+  const isBroken = selectRows(facts, 'broken').length > 0 || others.some(({ kind }) => kind === 'damage' || kind === 'worse');
+  const unknown = selectRows(facts, 'unknown').length;
+  const gap = unknown === 0 ? '' : `, and ${pluralize(unknown, 'other has', 'others have')} no current data`;
+  if (count > 0) return [isBroken ? 'broken' : 'attention', `${countMachines(facts, count, 'needs', 'need')} attention${gap}`];
+  if (timer === undefined) return undefined;
+  if (timer.failingSchedules > 0) return ['attention', 'Scheduled patching has fallen behind'];
+  return timer.starts.some(({ obstacle }) => obstacle === 'configuration') ? ['attention', 'A scheduled run cannot start'] : undefined;
+}
+
+function findGap(facts: SiteFacts): Judgement | undefined {
+  const { rows, problems, guestListError } = facts;
+  if (rows === undefined) return ['unknown', 'The update status is unknown'];
+  const unknown = selectRows(facts, 'unknown').length;
+  if (unknown > 0) return ['unknown', `${countMachines(facts, unknown, 'has', 'have')} no current data`];
+  if (problems === undefined || guestListError !== undefined) return ['unknown', 'The update status is incomplete'];
+  const isNothingChecked = selectRows(facts, 'unchecked').length === rows.length;
+  return isNothingChecked ? ['unknown', `No machine${describeScope(facts)} is checked for updates`] : undefined;
+}
+
+function describeSoundSite(facts: SiteFacts): Judgement {
+  const waiting = selectRows(facts, 'routine').length;
+  if (waiting > 0) {
+    const updates = `${countMachines(facts, waiting, 'has', 'have')} updates`;
+    const isUnattended = facts.timer?.starts.every(({ obstacle }) => obstacle === undefined) === true;
+    return ['routine', isUnattended ? `${updates}, and none needs attention` : `${updates} waiting`];
+  }
+  const unchecked = selectRows(facts, 'unchecked').map(({ summary }) => summary.coverage);
+  // proxroll updates such a machine, but cannot tell whether it is up to date.
+  if (unchecked.includes('command-only')) return ['routine', `No machine${describeScope(facts)} needs attention`];
+  const kind = unchecked.length === 0 ? '' : unchecked.every((coverage) => coverage === 'stopped') ? 'running ' : 'checked ';
+  const count = selectRows(facts, 'ok').length;
+  const scope = describeScope(facts);
+  return ['ok', count === 1 ? `The only ${kind}machine${scope} is up to date` : `All ${count} ${kind}machines${scope} are up to date`];
+}
+
+function describeNextRun({ starts }: TimerOutlook, nowMs: number): string {
+  const start = starts.find(({ obstacle }) => obstacle === undefined || obstacle === 'approval') ?? starts[0];
+  if (start === undefined) return 'No run is scheduled';
+  const when = formatScheduledStart(start.atMs, nowMs);
+  const texts: Readonly<Record<NonNullable<ComingStart['obstacle']>, string>> = {
+    approval: `Next run: ${when}, if its plan is approved`,
+    hold: `The run of ${when} is on hold`,
+    'unfinished-run': `Next run: ${when}, if the unfinished run has ended`,
+    configuration: `The run of ${when} will not start`,
+  };
+  return start.obstacle === undefined ? `Next run: ${when}` : texts[start.obstacle];
+}
+
+function describeUnchecked(facts: SiteFacts): string | undefined {
+  const rows = selectRows(facts, 'unchecked');
+  const counts = coverages.flatMap((coverage) => {
+    const count = rows.filter(({ summary }) => summary.coverage === coverage).length;
+    return count === 0 ? [] : `${count} ${coverageLabels[coverage]}`;
+  });
+  return counts.length === 0 ? undefined : `Not checked: ${formatList(counts)}`;
+}
+
+function selectRows({ rows = [] }: SiteFacts, level: AttentionLevel): readonly SummarizedRow[] {
+  return rows.filter(({ summary }) => summary.level === level);
+}
+
+function countMachines(facts: SiteFacts, count: number, singularVerb: string, pluralVerb: string): string {
+  return `${pluralize(count, 'machine')}${describeScope(facts)} ${count === 1 ? singularVerb : pluralVerb}`;
+}
+
+function describeScope({ isRestricted }: SiteFacts): string {
+  return isRestricted === true ? ' that you can see' : '';
+}
