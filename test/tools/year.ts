@@ -4,22 +4,25 @@ import { formatMeasurements } from '../../bench/measurement.ts';
 import { toYearMeasurements } from '../../bench/year.ts';
 import { daysInYear, drawCalendar, formatEvent } from '../year/calendar.ts';
 import { formatEvidence } from '../year/evidence.ts';
-import { withSiteTimeZone } from '../year/local-time.ts';
+import { formatLocalTime, withSiteTimeZone } from '../year/local-time.ts';
+import type { ReceivedMessage } from '../year/observations.ts';
 import { simulateDays } from '../year/simulate.ts';
 import { readYearSite, yearSiteNames } from '../year/sites.ts';
 import { judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
 import { fitsSuggestedConfig, withSuggestedConfig } from '../year/suggested-site.ts';
 
-const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--suggested] [--list] [--diary FILE]
+const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--healthy] [--suggested] [--list] [--diary FILE] [--mails FILE]
   SITE          one of ${yearSiteNames.join(', ')}
   --seed N      draw the events from this seed instead of 1
   --from DAY    install proxroll on this day instead of day 0
   --days N      stop after N days instead of at the end of the year
   --only NAME   keep only the events of this kind; may be repeated
+  --healthy     let updates arrive, but no event happen
   --suggested   use the output of proxroll config suggest, on a home site
   --list        print the events with their days, and simulate nothing
   --diary FILE  write every event, message, service log and status to FILE
+  --mails FILE  write only the messages to FILE, as the owner reads them
 `;
 
 async function runYear(args: readonly string[]): Promise<0 | 1> {
@@ -29,12 +32,15 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
     from: text,
     days: text,
     diary: text,
+    mails: text,
+    healthy: { type: 'boolean' },
     only: { ...text, multiple: true },
     suggested: { type: 'boolean' },
     list: { type: 'boolean' },
   } as const;
   const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
-  const { diary, only } = values;
+  const { diary, mails } = values;
+  const only = values.healthy === true ? [] : values.only;
   const name = yearSiteNames.find((other) => other === positionals.join(' '));
   const seed = parseCount(values.seed ?? '1');
   const firstDay = parseCount(values.from ?? '0');
@@ -56,11 +62,16 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
   const writeDiary = diary === undefined ? undefined : (entry: string) => appendFileSync(diary, entry);
   const seen = await simulateDays({ site, seed, events, firstDay, days, writeDiary });
   return withSiteTimeZone<0 | 1>(() => {
+    if (mails !== undefined) writeFileSync(mails, seen.messages.map(formatMail).join('\n'));
     const figures = judgeYear(seen);
     const evidence = formatEvidence(figures, events);
     console.log([...evidence, formatMeasurements(toYearMeasurements(name, figures))].join('\n'));
     return evidence.length === 0 ? 0 : 1;
   });
+}
+
+function formatMail({ atMs, kind, severity, text }: ReceivedMessage): string {
+  return `==== ${formatLocalTime(atMs)} (${kind}, ${severity})\n${text}\n`;
 }
 
 function parseCount(text: string): number {

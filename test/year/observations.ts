@@ -63,6 +63,14 @@ export interface Exposure extends Interval {
   readonly needsApproval: boolean;
 }
 
+/** A day at whose end a running machine lacked a fix. */
+export interface UnfixedDay {
+  readonly day: number;
+  readonly exposure: Exposure;
+  /** It is the `owner` for a held package or a hold without an end, and `nothing` while the timer is stopped. */
+  readonly waitsFor: 'run' | 'nothing' | 'owner' | 'end of hold';
+}
+
 export interface ReceivedMessage {
   readonly atMs: number;
   /** It is before `atMs` if the message had to wait for an outage to end. */
@@ -75,6 +83,8 @@ export interface ReceivedMessage {
   /** The subject and the body. */
   readonly text: string;
   readonly failedMachines: readonly string[];
+  /** The machines that it names as having a problem. */
+  readonly warnsOf: readonly string[];
 }
 
 export interface RunStart {
@@ -111,6 +121,7 @@ export class Observations {
   /** Crashes of proxroll, and errors of the simulation. */
   readonly errors: Occurrence[] = [];
   readonly exposures: Exposure[] = [];
+  readonly unfixedDays: UnfixedDay[] = [];
   readonly approvalsMs: number[] = [];
   readonly serviceActivity: Interval[] = [];
   /** The worst sample of each guest. */

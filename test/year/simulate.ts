@@ -1,18 +1,19 @@
 /** Installs proxroll on a reference site, turns its timer on, and lets the site's calendar pass. */
 import { setJournalCacheSize } from '../../src/engine/journal/journal.ts';
-import { formatNotificationSubject, formatPlainTextBody, type NotificationMessage } from '../../src/model/notifications/message.ts';
 import { MailError } from '../../src/ports/mail.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { startBackupJob } from './backup-job.ts';
 import { formatEvent, getEventKind, type CalendarEvent } from './calendar.ts';
 import { Life } from './life.ts';
 import { dayMs, formatLocalTime, hourMs, repeatDaily, toInstantMs, withSiteTimeZone } from './local-time.ts';
-import { Observations, type ReceivedMessage } from './observations.ts';
+import { Observations } from './observations.ts';
 import { Owner } from './owner.ts';
+import { toReceivedMessage } from './received-message.ts';
 import { RunRecorder } from './run-recorder.ts';
-import { readSiteSchedules, renamedSuffix } from './schedules.ts';
+import { readSiteSchedules } from './schedules.ts';
 import { receiverOrigin, type YearSite } from './sites.ts';
 import { ownNode, SimSystemd } from './systemd.ts';
+import { recordUnfixedDays } from './unfixed-days.ts';
 import { WorldSampler } from './world-sampler.ts';
 import { KeptSnapshotJudge } from './kept-snapshots.ts';
 
@@ -86,7 +87,7 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
   program.onTold = (_receiver, notification) => {
     sampler.sampleDamage();
     if (!canDeliver(seen)) return;
-    const message = toReceivedMessage(notification, clock.now());
+    const message = toReceivedMessage(notification, world);
     seen.messages.push(message);
     keptSnapshots.judgeMessage(message.text);
     note(`message (${message.kind}, ${message.severity}): ${message.text}`);
@@ -117,6 +118,7 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
     seen.statuses.push({ atMs: clock.now(), exit, text: output.replaceAll(/\s+/g, ' ') });
     note(`proxroll status exits with ${exit}\n${output}`);
   };
+  recordUnfixedDays(world, systemd, sampler.fixes, seen);
   repeatDaily(clock, '12:00', () => void readStatus());
   repeatDaily(clock, '01:00', () => {
     sampler.sampleSettings();
@@ -148,22 +150,4 @@ function scheduleEvent(event: CalendarEvent, firstDay: number, life: Life, attem
     const end = kind.begin(life, subject);
     if (end) runAt(getEveningMs(until), 'end of', end);
   });
-}
-
-function toReceivedMessage(message: NotificationMessage, atMs: number): ReceivedMessage {
-  const subject = formatNotificationSubject(message);
-  const failedMachines = (message.machines ?? []).flatMap(({ name, outcome }) =>
-    outcome === 'failed' || outcome === 'unhealthy' ? [name] : [],
-  );
-  const writtenAtMs = atMs - message.atMs > hourMs ? message.atMs : atMs;
-  const schedule = message.schedule === undefined ? {} : { schedule: message.schedule.replace(renamedSuffix, '') };
-  return {
-    ...message,
-    ...schedule,
-    atMs,
-    writtenAtMs,
-    subject,
-    text: `${subject}\n${formatPlainTextBody(message)}`,
-    failedMachines,
-  };
 }

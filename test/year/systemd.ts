@@ -46,6 +46,10 @@ export class SimSystemd {
     });
   }
 
+  get isTimerStopped(): boolean {
+    return this.#isTimerStopped;
+  }
+
   enableTimers(): void {
     const { clock, config } = this.#program;
     this.#schedules = readSiteSchedules(config);

@@ -28,6 +28,7 @@ function buildMessage(day: number, text: string, fields: Partial<ReceivedMessage
     subject: text,
     text,
     failedMachines: [],
+    warnsOf: [],
     ...fields,
   };
 }

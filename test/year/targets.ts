@@ -13,6 +13,7 @@ import {
   type Sample,
 } from './observations.ts';
 import { listDays, windowMs } from './schedules.ts';
+import { listLateReports, measureUnreportedDays } from './silence-rules.ts';
 
 export interface YearFigure {
   readonly what: string;
@@ -44,6 +45,8 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
     forbid('backups of the owner that failed or were skipped', seen.failedBackups),
     forbid('false all-clears of status', listFalseAllClears(seen)),
     forbid('problems without a message or reminder', listUnreportedProblems(seen)),
+    limitWorst('days that an overdue fix goes unreported', measureUnreportedDays(seen), 7),
+    forbid('machines whose overdue fix is reported late', listLateReports(seen)),
     forbid('warnings about a cause that has ended', listOutdatedWarnings(seen)),
     forbid('starts at a time that nobody chose', listUntimelyStarts(seen)),
     forbid('dates in messages that did not come true', brokenPromises),

@@ -1,31 +1,23 @@
 /** Reads from the simulated world which guests are broken, which fixes are not in use, and how many copies proxroll keeps. */
 import type { SimGuest } from '../../sim/guests/guest.ts';
-import { compareKernelsNaturally, type SimNode } from '../../sim/hosts/node.ts';
 import { ownerSnapshot } from './events/guests.ts';
+import { FixTracker, type PatchPolicy } from './fix-tracker.ts';
 import type { EndEvent, Life } from './life.ts';
 import { hourMs } from './local-time.ts';
-import type { ConditionEffects, ConditionKind, Exposure, Observations } from './observations.ts';
-import { isFixInstalled, type SecurityFix } from './repositories.ts';
-import { isGuestPatched } from './sites.ts';
-
-interface OpenExposure {
-  readonly exposure: Exposure;
-  readonly fix: SecurityFix;
-  readonly system: SimNode;
-  readonly guest: SimGuest | undefined;
-  installedAtMs?: number | undefined;
-}
+import type { ConditionEffects, ConditionKind, Observations } from './observations.ts';
+import { isGuestPatched, type YearSite } from './sites.ts';
 
 export class WorldSampler {
   /** The conditions that hold, by their text and guest. */
   readonly #conditions = new Map<string, Map<SimGuest, EndEvent>>();
-  readonly #open = new Set<OpenExposure>();
+  readonly fixes: FixTracker;
 
   constructor(
     private readonly life: Life,
     private readonly seen: Observations,
   ) {
-    life.repositories.onFixMissing = (system, fix) => this.#beginExposures(system, fix);
+    this.fixes = new FixTracker(life.world, getPatchPolicy(life.site), seen.exposures);
+    life.repositories.onFixMissing = (system, fix) => this.fixes.add(system, fix);
   }
 
   /** Only an update makes a guest's service fail. */
@@ -61,30 +53,8 @@ export class WorldSampler {
   }
 
   sampleFixes(): void {
-    for (const open of this.#open) {
-      const { system, fix, guest, exposure } = open;
-      open.installedAtMs = isFixInstalled(system, fix) ? (open.installedAtMs ?? system.apt.installedAtMs.get(fix.name)) : undefined;
-      if (guest?.exists !== false && !hasReachedGoal(open)) continue;
-      exposure.untilMs = this.life.world.timers.now();
-      this.#open.delete(open);
-    }
-    const waiting = [...this.#open].filter(({ exposure }) => exposure.needsApproval);
+    const waiting = this.fixes.sample().filter(({ exposure }) => exposure.needsApproval);
     this.#track('circumstance', 'waits for its monthly restart', (guest) => waiting.some((open) => open.guest === guest));
-  }
-
-  #beginExposures(system: SimNode, fix: SecurityFix): void {
-    const { site, world } = this.life;
-    const guest = world.guests.all.find(({ inside }) => inside === system);
-    if (guest !== undefined && !isGuestPatched(site, guest.spec)) return;
-    // By default, a node does not reboot for a library.
-    const needsRestart = fix.kernel !== undefined || (fix.name.startsWith('lib') && site.kind !== 'unconfigured');
-    for (const goal of needsRestart ? (['installed', 'in use'] as const) : (['installed'] as const)) {
-      const needsApproval = site.kind === 'firm' && (guest === undefined || (guest.pool === 'databases' && goal === 'in use'));
-      const machine = guest?.title ?? system.name;
-      const exposure = { machine, fix: fix.name, goal, needsApproval, fromMs: world.timers.now(), untilMs: Infinity };
-      this.seen.exposures.push(exposure);
-      this.#open.add({ exposure, fix, system, guest });
-    }
   }
 
   #track(
@@ -106,9 +76,11 @@ export class WorldSampler {
   }
 }
 
-/** In the simulator, some process has loaded every library. */
-function hasReachedGoal({ exposure, fix, system, installedAtMs }: OpenExposure): boolean {
-  if (installedAtMs === undefined) return false;
-  if (exposure.goal === 'installed') return true;
-  return fix.kernel === undefined ? system.bootedAtMs >= installedAtMs : compareKernelsNaturally(system.runningKernel, fix.kernel) >= 0;
+function getPatchPolicy(site: YearSite): PatchPolicy {
+  return {
+    selects: ({ spec }) => isGuestPatched(site, spec),
+    // By default, a node does not reboot for a library.
+    restartsForLibraries: () => site.kind !== 'unconfigured',
+    needsApproval: (guest, goal) => site.kind === 'firm' && (guest === undefined || (guest.pool === 'databases' && goal === 'in use')),
+  };
 }

@@ -1,0 +1,44 @@
+/** Applies the rules of `silence-rules.ts` to a test that lets days pass without the year's events and owner. */
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
+import type { SimulatedProgram } from '../cli/simulated-program.ts';
+import { FixTracker, type PatchPolicy } from './fix-tracker.ts';
+import { Observations } from './observations.ts';
+import { toReceivedMessage } from './received-message.ts';
+import type { Repositories } from './repositories.ts';
+import { readSiteSchedules } from './schedules.ts';
+import { listLateReports } from './silence-rules.ts';
+import type { SimSystemd } from './systemd.ts';
+import { recordUnfixedDays } from './unfixed-days.ts';
+
+export class SilenceWatch {
+  readonly seen: Observations;
+
+  constructor(
+    private readonly program: SimulatedProgram,
+    systemd: SimSystemd,
+    repositories: Repositories,
+  ) {
+    this.seen = new Observations(readSiteSchedules(program.config));
+    const fixes = new FixTracker(program.world, readPatchPolicy(program), this.seen.exposures);
+    repositories.onFixMissing = (system, fix) => fixes.add(system, fix);
+    recordUnfixedDays(program.world, systemd, fixes, this.seen);
+  }
+
+  receive(message: NotificationMessage): void {
+    this.seen.messages.push(toReceivedMessage(message, this.program.world));
+  }
+
+  listViolations(): readonly string[] {
+    return listLateReports(this.seen).map(({ text }) => text);
+  }
+}
+
+/** It knows the forms that these tests use. */
+function readPatchPolicy(program: SimulatedProgram): PatchPolicy {
+  return {
+    selects: ({ kind, vmid, name }) =>
+      kind === 'lxc' && program.config.includes('type:ct: ') && !new RegExp(`(${vmid}|${name}): never`).test(program.config),
+    restartsForLibraries: (guest) => guest !== undefined || program.config.includes('restart_for_fixes: all'),
+    needsApproval: () => false,
+  };
+}
