@@ -23,6 +23,8 @@ import { namedGuestSchema } from '../../model/records/named-guests.ts';
 import { distrustOldAdvice } from '../../compat/record-advice.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 import { distrustOldCopies } from '../../compat/copy-advice.ts';
+import { addOverdueProblems } from '../../model/inventory/exposure-verdict.ts';
+import { readExposureVerdicts } from '../inventory/exposure-file.ts';
 
 /** The web UI may read this folder. */
 export const machineRecordsPath = 'inventory/machines.json';
@@ -56,7 +58,8 @@ export async function readMachineRecords(store: StateStore, cluster?: GuestList)
 
 /** Unlike the records that a run works with, this includes the ended turns of the run that is in progress. */
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
-  return listOpenProblems((await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true)).machines);
+  const { machines } = await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true);
+  return addOverdueProblems(listOpenProblems(machines), await readExposureVerdicts(store));
 }
 
 declare module '../context/per-run-state.ts' {

@@ -55,6 +55,7 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   'possibly-worse': 'may have got worse',
   repository: 'broken repository',
   copy: 'copy not deleted',
+  overdue: 'security fix overdue',
 };
 
 export function formatDoubtAdvice(target: string): RichText {
@@ -91,6 +92,8 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
       return outage === undefined
         ? listWork('skipped')
         : [{ ...listWork('skipped')[0], ...outage, brief: undefined }, ...listWork('skipped')];
+    case 'overdue':
+      return [];
     case 'repository':
       return repositoryFault === undefined ? [] : [repositoryFault];
     case 'copy':

@@ -63,6 +63,8 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
       return ['may have got worse on its new kernel', 'none'];
     case 'repository':
       return ['has a broken package repository', 'none'];
+    case 'overdue':
+      return ['is overdue for security fixes', 'none'];
     case 'copy':
       return ['has a snapshot or backup that was not deleted', 'none'];
   }

@@ -1,0 +1,99 @@
+/** What `exposure-rule.ts` has decided about each machine. It is stored, because the web UI can read neither the timer nor the holds. */
+import { omitUndefined } from '../omit-undefined.ts';
+import type { ProblemKind } from '../records/machine-record.ts';
+import type { MachineProblem } from '../records/open-problems.ts';
+import { formatAdviceLine, type AdviceStep } from '../text/advice-steps.ts';
+import type { InventoryRow } from './inventory.ts';
+
+/**
+ * The most serious level comes first.
+ *
+ * - `overdue`: an open problem, which is reported once, weekly, and when it ends.
+ * - `choice`: it follows from a decision that may have been forgotten, and is reported once and then monthly.
+ * - `expected`: a scheduled run will end it.
+ * - `row-only`: no run is known to end it, but nobody is told, or not yet.
+ */
+export const exposureLevels = ['overdue', 'choice', 'expected', 'row-only'] as const;
+export type ExposureLevel = (typeof exposureLevels)[number];
+
+/** The cause selects the advice. `none` means that nothing is known to be in the way. */
+export const exposureCauses = [
+  'timer-off',
+  'no-refresh',
+  'cluster-hold',
+  'paused-run',
+  'not-started',
+  'unscheduled',
+  'machine-hold',
+  'out-of-support',
+  'package-hold',
+  'rejected',
+  'kernel-pin',
+  'setting',
+  'manual-restart',
+  'unreadable',
+  'withheld',
+  'skipped',
+  'none',
+] as const;
+export type ExposureCause = (typeof exposureCauses)[number];
+
+export interface ExposureVerdict {
+  /** The title of its row. */
+  readonly machine: string;
+  readonly vmid?: number | undefined;
+  readonly level: ExposureLevel;
+  readonly cause: ExposureCause;
+  readonly sinceMs: number;
+  /** The start of the run that ends the exposure, or should have. */
+  readonly runAtMs?: number | undefined;
+  /** A clause without the machine's name. It is the same for all machines if the cause concerns the whole site. */
+  readonly summary: string;
+  readonly steps: readonly AdviceStep[];
+}
+
+type MachineName = Pick<ExposureVerdict, 'machine' | 'vmid'>;
+
+export function isSameMachine(a: MachineName, b: MachineName): boolean {
+  return (a.vmid ?? a.machine) === (b.vmid ?? b.machine);
+}
+
+/** Returns the machine's most serious verdict. */
+export function findExposureVerdict(
+  verdicts: readonly ExposureVerdict[],
+  { title, vmid }: Pick<InventoryRow, 'title' | 'vmid'>,
+): ExposureVerdict | undefined {
+  return verdicts.find((verdict) => isSameMachine(verdict, { machine: title, vmid }));
+}
+
+/** Returns true if the weekly reminder of another problem already says why this machine is not patched. */
+export function isExplainedByProblem(verdict: ExposureVerdict, problems: readonly MachineProblem[]): boolean {
+  const { level, cause } = verdict;
+  if (level === 'choice' ? cause !== 'rejected' && cause !== 'manual-restart' : cause === 'timer-off' || cause === 'no-refresh')
+    return false;
+  const kinds: ProblemKind[] = ['damage', 'worse', 'failure', 'unpatched'];
+  if (cause === 'unreadable' || cause === 'withheld') kinds.push('repository');
+  return problems.some(
+    (problem) => isSameMachine(problem, verdict) && kinds.includes(problem.kind) && (problem.isUnwatched ?? problem.isUnconfirmed) !== true,
+  );
+}
+
+/** Adds one problem for each machine with an overdue exposure that no other problem explains. */
+export function addOverdueProblems(problems: readonly MachineProblem[], verdicts: readonly ExposureVerdict[]): readonly MachineProblem[] {
+  const overdue = verdicts.filter((verdict) => verdict.level === 'overdue' && !isExplainedByProblem(verdict, problems));
+  return [
+    ...problems,
+    ...overdue
+      .filter((verdict) => verdict === overdue.find((first) => isSameMachine(first, verdict)))
+      .map(({ machine, vmid, summary, steps, sinceMs }): MachineProblem => {
+        return {
+          machine,
+          kind: 'overdue',
+          summary,
+          steps,
+          sinceMs,
+          ...omitUndefined({ vmid, remedy: formatAdviceLine(steps) || undefined }),
+        };
+      }),
+  ];
+}
