@@ -259,7 +259,7 @@ function describeFailedMachines(state: RunState): readonly string[] {
 }
 
 /** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */
-function describeCompletedWork(rows: readonly MachineStatusRow[], state: RunState): readonly string[] {
+export function describeCompletedWork(rows: readonly MachineStatusRow[], state: RunState): readonly string[] {
   const { rebootOnly, rollback, guestRollback } = state;
   if (guestRollback !== undefined)
     return wasRolledBack(guestRollback.title, state)
