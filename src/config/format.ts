@@ -120,7 +120,7 @@ export function summarizeConfig(config: Config): readonly string[] {
   const zone = time_zone === 'local' ? 'local time' : time_zone;
   return [
     ...(schedule.length === 0 ? [] : [`Runs start: ${parseSchedule(schedule).map(formatScheduledStart).join('; ')}, ${zone}`]),
-    ...(schedule.length > 0 && windows.length === 0
+    ...((schedule.length > 0 || Object.keys(config.schedules).length > 0) && windows.length === 0
       ? []
       : [`When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${zone}`}`]),
     ...summarizeNamedSchedules(config, zone),
@@ -162,9 +162,12 @@ function summarizeGuestPatching(config: Pick<Config, 'guests'>): readonly string
     .map(([key, entry]) => (parseExclusion(entry) === false ? key : `${key} (never)`));
   const formatLine = (label: string, keys: readonly string[]) => (keys.length === 0 ? [] : [`${label}: ${formatTruncatedList(keys)}`]);
   return [
-    ...formatCountedList('guest', 'is patched', 'are patched', single),
     ...(selecting.has('all') ? ['All running guests are patched, including ones created later'] : []),
     ...formatLine('Guests that match one of these are patched', groups),
+    // Beside a group, a count would read like the total.
+    ...(single.length === selecting.size
+      ? formatCountedList('guest', 'is patched', 'are patched', single)
+      : formatLine('Guests that are patched with their own settings', single)),
     ...formatLine('Guests that are not patched', excluded),
     ...formatLine('Snapshots are turned on for', withSnapshot),
     ...formatLine('Without a snapshot, a backup is made for', withBackup),

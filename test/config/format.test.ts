@@ -85,8 +85,8 @@ test('config check summarizes the configuration in a few lines', () => {
   assert.deepEqual(summarizeConfig(configOf(exampleConfig)), [
     'When: Sun 03:00-07:00, Europe/Berlin',
     'Guests of a node that reboots: shutdown, 101: migrate, tag:db: block',
-    '2 guests are patched: 110 (dns1), 120 (web)',
     'Guests that match one of these are patched: tag:auto',
+    'Guests that are patched with their own settings: 110 (dns1), 120 (web)',
     'Snapshots are turned on for: 120',
     '1 machine is patched: nas (omv)',
     '1 UniFi device is updated: attic',
@@ -95,4 +95,9 @@ test('config check summarizes the configuration in a few lines', () => {
     'Other changed settings: drain: always',
   ]);
   assert.deepEqual(summarizeConfig(configSchema.parse({})), []);
+});
+
+test('config check does not say "any time" beside a named schedule', () => {
+  const [first] = summarizeConfig(configOf('schedules: { nightly: { schedule: [daily 03:00] } }\n'));
+  assert.equal(first, 'Schedule nightly starts: every day 03:00, local time');
 });
