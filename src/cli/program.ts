@@ -74,7 +74,7 @@ async function runCommand(argv: readonly string[], session: CliSession): Promise
 export function buildCliProgram(session: CliSession): Command {
   const { out, err, version } = session.environment;
   const program = new Command('proxroll')
-    .description('Patch a Proxmox VE cluster node by node while its guests keep running.')
+    .description('Patch a Proxmox VE server or cluster, and its guests.')
     .option('-c, --config <file>', 'use this configuration file instead of /etc/proxroll/config.yaml')
     .option('-d, --debug', 'log every command, its duration and its exit code')
     .version(version, '-V, --version', 'print the version')
@@ -146,7 +146,7 @@ function addHelpHints(command: Command, name: string, session: CliSession): void
 
 /** The main help lists the commands by task, with the everyday ones first. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
-  ['Patch the cluster', ['updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
+  ['Patch nodes and guests', ['updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
   ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold']],
   ['When an update is bad', ['rollback', 'reject']],
   ['Before a run', ['check', 'why-not', 'explain', 'approve']],

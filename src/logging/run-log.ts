@@ -39,6 +39,7 @@ import { describeCopy } from '../model/records/guest-copy.ts';
 import { parseWaveName } from '../engine/journal/turn-waves.ts';
 import { formatGuestRollbackTarget } from '../model/run/guest-rollback.ts';
 import { wasRolledBack } from '../engine/turns/machine-changes.ts';
+import { isSingleServerRun } from '../model/run/single-server.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -113,9 +114,11 @@ function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
       state,
     );
   if (event.type === 'step.started' || event.type === 'step.retried' || event.type === 'step.done' || event.type === 'step.abandoned')
-    return { level: event.type === 'step.retried' ? 'warning' : 'info', text: toSingleLine(describeStepEvent(event)) };
+    return { level: event.type === 'step.retried' ? 'warning' : 'info', text: toSingleLine(describeStepEvent(event, state)) };
   if (event.type === 'steps.planned') {
-    const { level, text } = describeWave(event, state, formatStepName);
+    const { level, text } = describeWave(event, state, (kind) =>
+      kind === 'return' && isSingleServerRun(state) ? 'start guests' : formatStepName(kind),
+    );
     return { level, text: toSingleLine(text) };
   }
   if (event.type === 'run.finished') return formatRunEvent({ ...event, left: summarizeFailures(event.left.map(String), state) }, state);
@@ -155,7 +158,7 @@ function formatBaseline(baseline: MachineBaseline): string {
   ];
   if (facts.length > 0) return `${title} ${facts.join(', ')}`;
   return probes.length > 0
-    ? `${title} runs commands`
+    ? `${title} responds`
     : `${title} already fails to respond, so the run will not wait for it to respond after its restart`;
 }
 
@@ -163,7 +166,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
   switch (event.type) {
     case 'run.began':
       return info(
-        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.map(formatStageName).join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}${formatReasonSuffix(event.reason)}`,
+        `run ${event.run} began on ${event.node} (${isSingleServerRun(event) ? '' : `cluster ${event.cluster}, `}proxroll ${event.version}${formatSelectedNodes(event)}${event.stages === undefined ? '' : `, stages: ${event.stages.map(formatStageName).join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}${formatWindowOverride(event)}${formatReasonSuffix(event.reason)}`,
       );
     case 'run.resumed':
       if (event.handover !== undefined)

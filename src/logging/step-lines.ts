@@ -2,18 +2,32 @@
 import { describeStep } from '../model/plan/step-descriptions.ts';
 import type { PartialStepResult, RunEvent } from '../model/run/event.ts';
 import { pluralize } from '../model/text/format.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { Step } from '../model/plan/step.ts';
+import { isSingleServerRun } from '../model/run/single-server.ts';
 
 type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'step.done' | 'step.abandoned' }>;
 
 /** Formats an event as a line such as `pve2: bringing its guests back`. */
-export function describeStepEvent(event: StepEvent): string {
-  const { machine, activity, needsReason } = describeStep(event.step);
+export function describeStepEvent(event: StepEvent, state: RunState): string {
+  const step = state.steps.get(event.step)?.step;
+  const { machine, activity: usualActivity, needsReason } = describeStep(event.step);
+  const activity = (isSingleServerRun(state) ? describeSingleServerStep(step) : undefined) ?? usualActivity;
   if (event.type === 'step.started') return `${machine}: ${needsReason ? addReason(activity, event.why) : activity}`;
   if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetailInParentheses(event.detail)}`;
   if (event.type === 'step.abandoned') return `${machine}: gave up ${activity} (${describePartialResult(event)})`;
   // The administrator ends this step, usually long after the node was handed over.
   if (event.step.endsWith('/manual') && event.detail !== undefined) return `${machine}: ${event.detail}`;
-  return `${machine}: ${event.how === 'ran' ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
+  // Only the next process can see the end of the reboot of proxroll's own node.
+  const isOwnReboot = step?.kind === 'reboot' && machine === state.node;
+  return `${machine}: ${event.how === 'ran' || isOwnReboot ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
+}
+
+/** The guests of a single server move nowhere. */
+function describeSingleServerStep(step: Step | undefined): string | undefined {
+  if (step?.kind === 'drain' && step.sparesStopped === true) return 'checking its guests';
+  if (step?.kind === 'drain' || step?.kind === 'stop-guests') return 'shutting down its guests';
+  return step?.kind === 'return' ? 'starting its guests' : undefined;
 }
 
 /** Some reasons begin by naming the activity themselves. */

@@ -543,7 +543,7 @@ test('the service logs every event with its priority and reports its status to s
   assert.equal(written[0], '<4>warning: pve2: a pool is full [zfs]; seen: 91 %; next: free space');
   assert.match(written[1] ?? '', /^<6>run 20261122-0400-3fa9 began on pve1/);
   assert.match(out, /\n<3>run paused at pve2 \[rejoin/);
-  assert.equal(reported[0], 'inspecting the cluster');
+  assert.equal(reported[0], 'inspecting Proxmox VE');
   assert.ok(reported.includes('0 of 2 nodes done; pve2: upgrade (2 packages pending)'));
 });
 

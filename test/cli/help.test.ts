@@ -12,7 +12,7 @@ const helps: readonly [argv: string, text: string][] = [
     `
     Usage: proxroll [options] [command]
 
-    Patch a Proxmox VE cluster node by node while its guests keep running.
+    Patch a Proxmox VE server or cluster, and its guests.
 
     Options:
       -c, --config <file>  use this configuration file instead of
@@ -21,7 +21,7 @@ const helps: readonly [argv: string, text: string][] = [
       -V, --version        print the version
       -h, --help           show this help
 
-    Patch the cluster:
+    Patch nodes and guests:
       updates [name]        show the pending updates of every node, guest and
                             machine, worst first
       plan [target...]      show what a run would do, what it would skip, and why

@@ -124,10 +124,10 @@ test('the command and the service say what they are waiting for', async () => {
   const program = await createProgram({ progressDelayMs: 1 });
   const { out, err } = await program.calls(['run', '--yes', '--json']);
   assert.equal((JSON.parse(out) as { outcome: string }).outcome, 'finished');
-  assert.match(err, /^Inspecting the machines and planning …$[^]*^Waiting for the service to check the cluster …$/m);
+  assert.match(err, /^Inspecting the machines and planning …$[^]*^Waiting for the service to finish its checks …$/m);
   assert.match(
     program.log,
-    /^<6>inspecting the cluster …$[^]*^<6>inspecting the machines and planning the run …$[^]*^<6>updating the inventory/m,
+    /^<6>inspecting Proxmox VE …$[^]*^<6>inspecting the machines and planning the run …$[^]*^<6>updating the inventory/m,
   );
 });
 

@@ -316,13 +316,15 @@ test('lists guests that were down with their downtime, or counts them when there
     [25, { type: 'guest.arrived', on: 'pve1', tookMs: 5000, ...moved }],
   ];
   assert.deepEqual(down(...movedButNotStarted), ['downtime: ct 9 for 15 s plus its boot']);
-  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['downtime: vm 8 for 1 min 30 s plus its boot, vm 7 for 1 min plus its boot']);
+  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), [
+    'downtime: vm 8 for at most 1 min 30 s plus its boot, vm 7 for at most 1 min plus its boot',
+  ]);
   assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
-    'downtime: 4 guests, the longest vm 3 for 1 min 35 s plus its boot',
+    'downtime: 4 guests, the longest vm 3 for at most 1 min 35 s plus its boot',
   ]);
   const restartedByHa: TimedEvent = [10, { type: 'ha.interrupted', kind: 'lxc', on: 'pve2', ...moved }];
   assert.deepEqual(down(restartedByHa, ...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
-    'downtime: 4 guests, the longest vm 3 for 1 min 35 s plus its boot, and also ct 9 while the HA manager restarted it',
+    'downtime: 4 guests, the longest vm 3 for at most 1 min 35 s plus its boot, and also ct 9 while the HA manager restarted it',
   ]);
 });
 

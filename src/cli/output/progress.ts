@@ -71,7 +71,7 @@ export class ProgressReporter {
 
 /** Names what the active service does at the times when the run's own lines do not say it. */
 export function describeSilentServiceWork(state: RunState | undefined): string | undefined {
-  if (state === undefined) return 'inspecting the cluster';
+  if (state === undefined) return 'inspecting Proxmox VE';
   if (state.phase === 'finished') return 'updating the inventory and sending the result';
   if (isRunOver(state)) return 'sending the result';
   if (state.plan !== undefined || state.phase !== 'running') return undefined;

@@ -2,7 +2,7 @@
 import type { CliActions } from '../interfaces.ts';
 import type { ProgressReporter } from './progress.ts';
 
-const inspecting = 'Inspecting the cluster';
+const inspecting = 'Inspecting Proxmox VE';
 const readingRuns = 'Reading the stored runs';
 
 const activityByAction = {
@@ -17,7 +17,7 @@ const activityByAction = {
   refreshInventory: 'Inspecting the machines',
   surveyVersions: 'Looking for that package on the machines',
   guests: 'Inspecting the guests',
-  suggestConfig: 'Inspecting the cluster and its guests',
+  suggestConfig: 'Inspecting Proxmox VE and its guests',
   devices: 'Reading the UniFi devices',
   metrics: inspecting,
   writeMetrics: inspecting,

@@ -72,7 +72,7 @@ function describeWait(state: RunState | undefined): string | undefined {
   // The journal does not show whether the service is completing the pause, or about to resume or cancel the run.
   if (state?.phase === 'paused') return 'Waiting for the service';
   // A scheduled run may also be waiting for failed checks to pass.
-  if (state === undefined) return 'Waiting for the service to check the cluster';
+  if (state === undefined) return 'Waiting for the service to finish its checks';
   const work = describeSilentServiceWork(state);
   return work && `The service is ${work}`;
 }

@@ -72,7 +72,7 @@ async function executeAndLog(
   progress: ProgressReporter,
 ): Promise<ExitCode> {
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
-  actions.setServiceStatus('inspecting the cluster');
+  actions.setServiceStatus('inspecting Proxmox VE');
   progress.set(describeSilentServiceWork(undefined));
   const outcome = await actions.startOrResume({
     nodes,

@@ -2,7 +2,7 @@
 import { listGuestsLeavingBeforeUpgrade } from '../../model/plan/plan.ts';
 import { findStepKindProperties } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, type FastRebootMethod, type Step, type StepKind } from '../../model/plan/step.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
+import type { RunState, StepState } from '../../engine/journal/run-state.ts';
 
 /** The median and the 95th percentile of a duration, in milliseconds. */
 export interface DurationPercentiles {
@@ -85,29 +85,34 @@ function estimateMigrations(samples: readonly Sample[], movedBytes: number | und
 /** Caches the step durations of each run, because the live view requests them for the same earlier runs every second. */
 const samplesCache = new WeakMap<RunState, readonly Sample[]>();
 
+/** After a longer absence, the server was probably switched off. Such a sample could make every maintenance window seem too short. */
+const maxOwnRebootMs = 30 * 60_000;
+
 /**
- * Returns the measured step durations of a run. Steps that were interrupted are left out, because a pause or a crash distorts the duration.
+ * Returns `undefined` for a step that was interrupted, because a pause or a crash distorts the duration. The reboot of proxroll's own node
+ * always ends the process, so it is timed by the journal.
  */
+function measureStepMs(known: StepState, { node, pauses }: RunState): number | undefined {
+  if (known.status !== 'done' || known.step.id.startsWith('put-back/')) return undefined;
+  const { step, how, firstAtMs, startedAtMs, endedAtMs } = known;
+  if (how === 'ran' && firstAtMs === undefined) return known.tookMs;
+  if (step.kind !== 'reboot' || step.node !== node) return undefined;
+  const ms = endedAtMs - startedAtMs;
+  const wasPaused = pauses.some((pause) => pause.startedAtMs >= startedAtMs && pause.startedAtMs <= endedAtMs);
+  return ms > 0 && ms <= maxOwnRebootMs && !wasPaused ? ms : undefined;
+}
+
 function getSamples(state: RunState): readonly Sample[] {
   // The steps of a drain run are not typical: its node has usually been up for a while when the run verifies it.
   if (state.manualNode !== undefined) return [];
   const cached = samplesCache.get(state);
   if (cached !== undefined) return cached;
-  const samples = [...state.steps.values()].flatMap((stepState): readonly Sample[] =>
-    stepState.status === 'done' &&
-    stepState.how === 'ran' &&
-    stepState.firstAtMs === undefined &&
-    !stepState.step.id.startsWith('put-back/')
-      ? [
-          {
-            node: stepState.step.node,
-            kind: getStepDurationCategory(stepState.step),
-            ms: stepState.tookMs,
-            bytes: getEvacuatedMemoryBytes(state, stepState.step.node) ?? 0,
-          },
-        ]
-      : [],
-  );
+  const samples = [...state.steps.values()].flatMap((stepState): readonly Sample[] => {
+    const { step } = stepState;
+    const ms = measureStepMs(stepState, state);
+    if (ms === undefined) return [];
+    return [{ node: step.node, kind: getStepDurationCategory(step), ms, bytes: getEvacuatedMemoryBytes(state, step.node) ?? 0 }];
+  });
   samplesCache.set(state, samples);
   return samples;
 }

@@ -29,6 +29,7 @@ import { renderRunTimelineHtml } from './timeline.ts';
 import { renderAdvice, renderAdviceParts } from './advice.ts';
 import { splitAdvice } from '../../model/text/advice-parts.ts';
 import { isRichText } from '../../model/text/rich-text.ts';
+import { isSingleServerRun } from '../../model/run/single-server.ts';
 
 /** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
@@ -85,7 +86,7 @@ function renderHeader(report: RunReport): SafeHtml {
     [String(totals.unrevertedChanges), 'temporary changes in place'],
   ];
   return markup`<header>
-    <p class="eyebrow"><span class="outcome ${getReportTone(report)}">${outcome}</span>cluster ${report.cluster}</p>
+    <p class="eyebrow"><span class="outcome ${getReportTone(report)}">${outcome}</span>${isSingleServerRun(report) ? 'server' : 'cluster'} ${report.cluster}</p>
     <h1>${formatReportHeadline(report)}</h1>
     <p class="soft">
       Run ${report.run}, ${formatRunMetadata(report)}

@@ -125,7 +125,8 @@ function describeReplacedRun({ undoes }: ReplacedRun): readonly string[] {
 
 function chooseNodesHeading({ manualNode, nodePlans }: Plan): string {
   if (nodePlans.some(isRollback)) return 'rollback';
-  return manualNode === undefined ? 'nodes, one at a time' : 'manual maintenance';
+  if (manualNode !== undefined) return 'manual maintenance';
+  return nodePlans.length === 1 ? 'node' : 'nodes, one at a time';
 }
 
 function isRollback({ steps }: NodePlan): boolean {

@@ -16,6 +16,8 @@ export interface GuestDowntime {
   readonly ms: number;
   /** True if an outage was only measured until the guest's start, so that its services were away for longer. */
   readonly excludesBoot: boolean;
+  /** True if something else has started the guest, such as its node's boot, and proxroll noticed that later. */
+  readonly isUpperBound?: true;
 }
 
 type Span = readonly [fromMs: number, toMs: number];
@@ -35,6 +37,7 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
   const toSteadyMs = (journalTimeMs: number): number => -measureAge(state.timeline, journalTimeMs).ms;
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
   const unmeasuredBoots = new Set<number>();
+  const unseenStarts = new Set<number>();
   for (const {
     vmid,
     title,
@@ -44,14 +47,23 @@ export function computeGuestDowntimes(run: RunState): readonly GuestDowntime[] {
   } of [...listRequestedOutages(state), ...listLateShutdownOutages(state), ...listNodeRebootOutages(state), ...listStepOutages(run)]) {
     const span: Span = [toSteadyMs(fromMs), toSteadyMs(toMs) - watchedMs];
     if (!includesBoot) unmeasuredBoots.add(vmid);
+    if (!includesBoot && wasFoundRunning(vmid, toMs, run)) unseenStarts.add(vmid);
     const known = guests.get(vmid);
     if (known === undefined) guests.set(vmid, { title, spans: [span] });
     else known.spans.push(span);
   }
   return [...guests]
     .map(([vmid, { title, spans }]) => ({ vmid, title, ms: getTimeSpanUnionDurationMs(spans), excludesBoot: unmeasuredBoots.has(vmid) }))
+    .map((downtime): GuestDowntime => (unseenStarts.has(downtime.vmid) ? { ...downtime, isUpperBound: true } : downtime))
     .filter(({ ms }) => ms > 0)
     .sort((a, b) => b.ms - a.ms || a.vmid - b.vmid);
+}
+
+function wasFoundRunning(vmid: number, atMs: number, { returned, guests }: RunState): boolean {
+  return (
+    returned.some((closed) => closed.change.vmid === vmid && closed.atMs === atMs) &&
+    !guests.some((move) => move.vmid === vmid && move.endedAtMs === atMs)
+  );
 }
 
 export function formatDowntime(ms: number, excludesBoot: boolean): string {
@@ -64,7 +76,10 @@ const maxListedGuests = 3;
 /** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s plus its boot`. The list is empty if no guest was down. */
 export function formatGuestDowntimes(state: RunState): readonly string[] {
   const times = computeGuestDowntimes(state);
-  const measured = times.map(({ title, ms, excludesBoot }) => `${title} for ${formatDowntime(ms, excludesBoot)}`);
+  const measured = times.map(
+    ({ title, ms, excludesBoot, isUpperBound }) =>
+      `${title} for ${isUpperBound === true ? 'at most ' : ''}${formatDowntime(ms, excludesBoot)}`,
+  );
   const restarted = listContainersRestartedByHa(state);
   const subject = restarted.length > maxListedGuests ? pluralize(restarted.length, 'container') : restarted.join(' and ');
   const texts = [

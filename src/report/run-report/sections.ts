@@ -18,6 +18,7 @@ import { describeHookResult, formatHookTitle } from '../../model/hooks/hook.ts';
 import { omitRepeatedWarnings } from '../../engine/journal/run-state.ts';
 import { joinText, type RichText } from '../../model/text/rich-text.ts';
 import { formatSkipReason } from '../../model/plan/skip-causes.ts';
+import { isSingleServerRun } from '../../model/run/single-server.ts';
 
 export type ReportStatusColour = 'good' | 'warn' | 'bad' | 'soft';
 
@@ -317,16 +318,18 @@ function buildAcceptedSection(accepted: NonNullable<RunReport['accepted']>): Rep
   };
 }
 
-function buildFindingsSection({ findings, warnings }: RunReport): ReportSection {
+function buildFindingsSection(report: RunReport): ReportSection {
+  const { findings, warnings } = report;
+  const formatSubject = (subject: string): string => (subject === 'cluster' && isSingleServerRun(report) ? report.node : subject);
   const tones = { blocker: 'bad', unknown: 'bad', warning: 'warn', info: 'soft' } as const;
   const rows = [
     ...groupSimilarFindings(sortFindingsBySeverity(findings)).map((group): readonly ReportCell[] => {
       const [{ severity, headline, evidence, advice }] = group;
       const found = [headline, evidence].filter((text) => text !== '').join('; ');
-      return [group.map(({ subject }) => subject).join(', '), [{ text: severity, as: tones[severity] }], found, advice];
+      return [group.map(({ subject }) => formatSubject(subject)).join(', '), [{ text: severity, as: tones[severity] }], found, advice];
     }),
     ...omitRepeatedWarnings(warnings).map(({ subject, headline, advice }): readonly ReportCell[] => [
-      subject,
+      formatSubject(subject),
       [{ text: 'warning', as: 'warn' }],
       headline,
       advice,

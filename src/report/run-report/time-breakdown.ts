@@ -9,6 +9,7 @@ import { formatStepName } from '../status/results.ts';
 import type { RunTimeSpans, StepTimeSpan } from './time-spans.ts';
 import { getEvacuatedMemoryBytes, computePercentiles, buildStepDurationStats } from '../estimates/step-durations.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
+import { isSingleServerRun } from '../../model/run/single-server.ts';
 
 export interface RunActivityDuration {
   readonly what: string;
@@ -26,7 +27,6 @@ export interface RunDelay {
 
 const pausedLabel = 'waiting for you';
 const interruptedLabel = 'proxroll was not running';
-const checkingLabel = 'checking the cluster';
 
 /** Returns the time spent on each activity, longest first. The times add up to the duration of the run. */
 export function computeRunTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly RunActivityDuration[] {
@@ -45,7 +45,7 @@ export function computeRunTimeBreakdown(state: RunState, { steps, pauses, orphan
       ? pausedLabel
       : orphaned.some(coversInterval)
         ? interruptedLabel
-        : getActivityLabel(steps.find(coversInterval));
+        : getActivityLabel(steps.find(coversInterval), state);
     sums.set(what, (sums.get(what) ?? 0) + to - from);
   }
   return [...sums].map(([what, ms]) => ({ what, ms })).sort((a, b) => b.ms - a.ms);
@@ -57,9 +57,9 @@ function getSpanEndMs({ endedAtMs, leftAtMs }: TimeSpan, endMs: number): number 
   return endedAtMs ?? leftAtMs ?? endMs;
 }
 
-function getActivityLabel(step: StepTimeSpan | undefined): string {
+function getActivityLabel(step: StepTimeSpan | undefined, state: RunState): string {
   return step === undefined || step.untouched === true
-    ? checkingLabel
+    ? `checking the ${isSingleServerRun(state) ? 'server' : 'cluster'}`
     : (findStepKindProperties(step.kind)?.work ?? formatStepName(step.kind));
 }
 
