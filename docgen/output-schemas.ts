@@ -32,6 +32,7 @@ import {
 } from '../src/cli/json/setup.ts';
 import { noRunOutput, notStartedOutput, runStatusOutput } from '../src/cli/json/status.ts';
 import { releasedDrainOutput, temporaryChanges } from '../src/cli/json/temporary-changes.ts';
+import { periodReportOutput } from '../src/cli/json/period-report.ts';
 
 export type JsonSchema = z.core.JSONSchema.JSONSchema;
 
@@ -54,7 +55,7 @@ const commandOutputs = {
   cancel: cancelledRun,
   changes: [temporaryChanges],
   report: [reportOutput, noRunOutput],
-  history: [runListOutput, journalOutput, guestHistoryOutput],
+  history: [runListOutput, journalOutput, guestHistoryOutput, periodReportOutput],
   'history show': [journalOutput],
   'history diff': [runComparisonOutput],
   'history node': [nodeHistoryOutput],

@@ -292,6 +292,8 @@ export interface CliActions {
   redact(text: string): string;
   /** Returns the latest readable runs before this one, oldest first. Time estimates are based on them. */
   readEarlierRuns(run: string): Promise<readonly RunState[]>;
+  /** Returns the time until which `keep_runs` and `keep_days` may have deleted runs with work. */
+  readRunsDeletedUntilMs(): Promise<number | undefined>;
   /**
    * Reads the journal of the service's run from the first entry on, and reports each new entry. If the service has just started and has no
    * journal yet, this method waits for the journal as long as the service is active.

@@ -743,7 +743,10 @@ test('history lists runs and shows a single run', async () => {
     mapRuns: (take) => Promise.resolve([take({ kind: 'read', state: finished })]),
     readRun: () => Promise.resolve({ state: finished, entries: toJournalEntries(untilFinished) }),
   };
-  assert.match((await runFakeCli(['history'], { actions })).out, /^20261122-0400-3fa9 {2}2026-11-22 04:00 {2}finished/);
+  assert.match(
+    (await runFakeCli(['history'], { actions })).out,
+    /^run {17}began {13}outcome.*\n20261122-0400-3fa9 {2}2026-11-22 04:00 {2}finished/,
+  );
   assert.match((await runFakeCli(['history', '20261122-0400-3fa9'], { actions })).out, /^2026-11-22 04:00:00 {2}run /);
   assert.equal(
     (JSON.parse((await runFakeCli(['history', '20261122-0400-3fa9', '--json'], { actions })).out) as unknown[]).length,

@@ -70,14 +70,14 @@ test('does not repeat the warning of a run that has patched something', async ()
 test('keeps idle runs up to keep_runs, as earlier releases did', async () => {
   const { program, runNight } = await createSite('keep_runs: 9\n');
   for (let night = 0; night < 9; night++) await runNight();
-  assert.equal((await program.calls(['history'])).out.trim().split('\n').length, 9);
+  assert.equal((await program.calls(['history', '--all'])).out.trim().split('\n').slice(1).length, 9);
 });
 
 test('keeps a real run in the history, however many idle runs follow', async () => {
   const { program, runNight, publishUpdate } = await createSite('keep_runs: 2\n');
   publishUpdate(110);
   for (let night = 0; night < 6; night++) await runNight();
-  const lines = (await program.calls(['history'])).out.trim().split('\n');
+  const lines = (await program.calls(['history', '--all'])).out.trim().split('\n').slice(1);
   assert.deepEqual(
     lines.map((line) => /\d packages?/.exec(line)?.[0]),
     ['1 package', '0 packages', '0 packages', '0 packages'],

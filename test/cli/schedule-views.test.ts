@@ -159,7 +159,7 @@ test('a run with targets is a success of its schedule, and the runs of one sched
   for (const day of [3, 4, 5]) await fireTimer(`2026-03-0${day}T03:00`);
   assert.equal(Math.floor(((await readSchedules())[2]?.lastSuccessAtMs ?? 0) / 3_600_000) * 3600, toSeconds('2026-03-02T01:00'));
   assert.equal((await readMetrics()).get('schedule_last_run_outcome{schedule="wiki",outcome="finished"}'), 1);
-  assert.match(await type('history'), /schedule wiki; only wiki/);
+  assert.match(await type('history --all'), /schedule wiki; only wiki/);
 });
 
 test('every view says that a paused run holds up another schedule, until it is cancelled', async () => {
@@ -262,7 +262,7 @@ test('a run that skips a broken guest is no success of its schedule, until the g
   );
   const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
   assert.deepEqual([lastRun?.outcome, lastRun?.hadNothingToDo, lastSuccessAtMs], ['finished', undefined, undefined]);
-  assert.match(await type('history'), /20260303-0300\S+ (?:(?!2026030).)*finished/);
+  assert.match(await type('history --all'), /20260303-0300\S+ (?:(?!2026030).)*finished/);
   const metrics = await readMetrics();
   assert.equal(metrics.get('schedule_last_run_outcome{schedule="nightly",outcome="finished"}'), 1);
   assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-04T03:00'));

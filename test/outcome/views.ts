@@ -18,7 +18,7 @@ export async function readViews(program: SimulatedProgram): Promise<Readonly<Rec
   try {
     return {
       'status --json': status,
-      history: { outcome: new RegExp(`^${status.run} {2}\\S+ \\S+ {2}(\\S+)`, 'm').exec(await print('history'))?.[1] },
+      history: { outcome: new RegExp(`^${status.run} {2}\\S+ \\S+ {2}(\\S+)`, 'm').exec(await print('history --all'))?.[1] },
       'history --json':
         (JSON.parse(await print('history --json')) as readonly (typeof status)[]).find(({ run }) => run === status.run) ??
         assert.fail('the history is empty'),

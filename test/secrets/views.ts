@@ -18,7 +18,10 @@ export async function readCommandViews(program: SimulatedProgram, commands: read
 }
 
 export const recordCommands: readonly string[] = [
-  ...['status', 'changes', 'report', 'history', 'history show latest'].flatMap((command) => [command, `${command} --json`]),
+  ...['status', 'changes', 'report', 'history', 'history --machines', 'history show latest'].flatMap((command) => [
+    command,
+    `${command} --json`,
+  ]),
   'report --html',
 ];
 

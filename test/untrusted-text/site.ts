@@ -105,7 +105,8 @@ export async function patchAndReadViews({ world, config }: Site, { shell = {}, h
   const addJson = (commands: readonly string[]) => commands.flatMap((command) => [command, `${command} --json`]);
   for (const command of addJson(['check', 'plan'])) await read(command);
   await program.runs();
-  for (const command of addJson(['status', 'report', 'updates', 'history', 'history show latest', 'changes'])) await read(command);
+  for (const command of addJson(['status', 'report', 'updates', 'history', 'history --machines', 'history show latest', 'changes']))
+    await read(command);
   await read('report --html');
   return {
     ...views,

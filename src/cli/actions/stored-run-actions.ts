@@ -16,6 +16,7 @@ import { catchUpWithJournals, openRunCache } from './run-caches.ts';
 import { maxRecentRunsToInspect } from '../../engine/stored-runs/run-index.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { withCurrentNodeState } from '../../engine/paused-runs/returned-node.ts';
+import { readRunsDeletedUntilMs } from '../../engine/stored-runs/run-retention.ts';
 
 function toStoredRun(read: StoredRunResult): StoredRun {
   if (read.readable) return { kind: 'read', state: read.state };
@@ -24,7 +25,10 @@ function toStoredRun(read: StoredRunResult): StoredRun {
 
 export function createStoredRunActions(
   runtime: Runtime,
-): Pick<CliActions, 'readRuns' | 'mapRuns' | 'findRun' | 'readRun' | 'readRunFiles' | 'readEarlierRuns' | 'recheckSilentNode'> {
+): Pick<
+  CliActions,
+  'readRuns' | 'mapRuns' | 'findRun' | 'readRun' | 'readRunFiles' | 'readEarlierRuns' | 'readRunsDeletedUntilMs' | 'recheckSilentNode'
+> {
   const { store } = runtime.ports;
   return {
     readRuns: async () => {
@@ -65,6 +69,7 @@ export function createStoredRunActions(
       return Object.fromEntries(files.flatMap(([name, text]) => (text === undefined ? [] : [[name, text]])));
     },
     readEarlierRuns: (run) => readEarlierRuns(store, run),
+    readRunsDeletedUntilMs: () => readRunsDeletedUntilMs(store),
   };
 
   async function findRun(name: string): Promise<string> {

@@ -1,5 +1,14 @@
 import type { Command } from 'commander';
-import { buildRunHistoryJson, formatRunHistory, compareRuns, formatRunComparison, type PastRun } from '../../report/history/run-history.ts';
+import {
+  buildRunHistoryJson,
+  formatRunHistory,
+  compareRuns,
+  formatRunComparison,
+  formatOmittedRuns,
+  isUneventfulRun,
+  runHistoryHeading,
+  type PastRun,
+} from '../../report/history/run-history.ts';
 import { getNodePatchHistory, formatNodePatchHistory } from '../../report/history/node-history.ts';
 import { parseSinceOption, parseUntilOption } from '../options/date-range.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
@@ -23,10 +32,16 @@ import { isRunId } from '../../engine/stored-runs/counter.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
 import type { GuestFingerprint } from '../../model/records/guest-fingerprint.ts';
 import { findGuestPatch, formatGuestPatches } from '../../report/history/guest-patches.ts';
+import { listRecordedUpdates } from '../../report/history/machine-updates.ts';
+import { buildPeriodReport, type PeriodReport, type RunUpdates } from '../../report/history/period-report.ts';
+import { formatPeriodReport } from '../../report/history/period-text.ts';
+import { periodReportOutput } from '../json/period-report.ts';
 
 interface HistoryOptions {
   readonly since?: number;
   readonly until?: number;
+  readonly all?: true;
+  readonly machines?: true;
   readonly json?: true;
 }
 
@@ -35,12 +50,14 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     .command('history')
     .description("list or compare past runs, or a guest's updates")
     .argument('[run]', 'a run (its id, the start or end of its id, or "latest"), or a guest (its VMID or name)')
-    .option('--since <date>', 'list only the runs that began on or after this date: 2026-10-01, 2026-10-01T06:00', parseSinceOption)
-    .option('--until <date>', 'list only the runs that began on or before this date', parseUntilOption)
+    .option('--since <date>', 'report on each machine and list the runs from this date on: 2026-10-01, 2026-10-01T06:00', parseSinceOption)
+    .option('--until <date>', 'end the period with this date', parseUntilOption)
+    .option('--all', 'also list the scheduled runs that changed nothing, as --json always does')
+    .option('--machines', "print only the report on each machine's updates and security fixes, also with --json")
     .option('--json', 'print the result as JSON')
     .hook('preSubcommand', (command) => assertNoPeriod(command.opts()))
     .action(async (run: string | undefined, options: HistoryOptions) => {
-      if (run === undefined) return listRuns(session, options);
+      if (run === undefined) return showPeriod(session, options);
       assertNoPeriod(options);
       const guest = run === 'latest' || isRunId(run) ? undefined : await findRecordedGuest(session, run);
       await (guest === undefined ? showRun(session, run, options.json === true) : showGuest(session, guest, options.json === true));
@@ -103,28 +120,63 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     });
 }
 
-function assertNoPeriod({ since, until }: HistoryOptions): void {
-  if ((since ?? until) !== undefined)
-    throw new CommandRefusedError('--since and --until apply only to the list of runs', '', cmd`proxroll history --since 2026-10-01`);
+function assertNoPeriod({ since, until, all, machines }: HistoryOptions): void {
+  if ((since ?? until ?? all ?? machines) !== undefined)
+    throw new CommandRefusedError(
+      '--since, --until, --all and --machines apply only to the whole history',
+      '',
+      cmd`proxroll history --since 2026-10-01`,
+    );
+}
+
+/** Scripts rely on `--since --json` printing a list of runs, so they get the report only with `--machines`. */
+async function showPeriod(session: CliSession, options: HistoryOptions): Promise<void> {
+  const { since, until = Infinity, machines, json } = options;
+  if (since !== undefined && since > until) throw new CommandRefusedError('--since is later than --until', '', 'swap the two dates');
+  if (!machines && (json || since === undefined)) return listRuns(session, options);
+  const report = await readPeriodReport(session, options);
+  if (json) return session.printJson(periodReportOutput, report);
+  session.print(`${formatPeriodReport(report, session.textOptions())}${machines ? '' : '\n'}`);
+  if (!machines) await listRuns(session, options);
+}
+
+async function readPeriodReport(session: CliSession, { since, until = Infinity }: HistoryOptions): Promise<PeriodReport> {
+  const actions = await session.connectForRecords();
+  const runs = await actions.mapRuns((run): RunUpdates =>
+    run.kind === 'read' ? { beganAtMs: run.state.beganAtMs, updates: listRecordedUpdates(run.state) } : { damagedRun: run.run },
+  );
+  const history = { runs, deletedUntilMs: await actions.readRunsDeletedUntilMs(), inventory: await actions.readInventory() };
+  return buildPeriodReport(history, since, Math.max(since ?? -Infinity, Math.min(until, session.environment.clock.now())));
+}
+
+interface ListedRun<T> {
+  readonly beganAtMs?: number;
+  readonly isUneventful?: boolean;
+  readonly row: T;
 }
 
 /** A run with a damaged journal is listed for every period, because nobody can tell when it began. */
-async function listRuns(session: CliSession, { since = -Infinity, until = Infinity, json }: HistoryOptions): Promise<void> {
-  if (since > until) throw new CommandRefusedError('--since is later than --until', '', 'swap the two dates');
+async function listRuns(session: CliSession, { since = -Infinity, until = Infinity, all, json }: HistoryOptions): Promise<void> {
   const actions = await session.connectForRecords();
   const isServiceActive = reportServiceActivity(session, await readServiceActivity(actions));
-  const select = async <T>(cacheName: string, format: (runs: readonly PastRun[]) => T): Promise<readonly (readonly T[])[]> => {
-    const toRow = (run: PastRun): { readonly beganAtMs?: number; readonly row: T } =>
-      run.kind === 'read'
-        ? { beganAtMs: run.state.beganAtMs, row: format([{ ...run, state: markIfInterrupted(run.state, isServiceActive) }]) }
-        : { row: format([run]) };
-    return (await actions.mapRuns(toRow, cacheName)).map(({ beganAtMs = since, row }) =>
-      beganAtMs < since || beganAtMs > until ? [] : [row],
-    );
-  };
-  if (json) return session.printJson(runListOutput, (await select('history-json', buildRunHistoryJson)).flat(2));
-  const lines = await select('history-text', formatRunHistory);
-  session.print(lines.flat().join('') || (lines.length === 0 ? formatRunHistory([]) : 'No stored run began in this period.'));
+  const read = <T>(cacheName: string, format: (runs: readonly PastRun[]) => T): Promise<readonly ListedRun<T>[]> =>
+    actions.mapRuns((run): ListedRun<T> => {
+      if (run.kind === 'damaged') return { row: format([run]) };
+      const state = markIfInterrupted(run.state, isServiceActive);
+      return { beganAtMs: state.beganAtMs, isUneventful: isUneventfulRun(state), row: format([{ ...run, state }]) };
+    }, cacheName);
+  const isInPeriod = ({ beganAtMs = since }: ListedRun<unknown>): boolean => beganAtMs >= since && beganAtMs <= until;
+  if (json) {
+    const listed = (await read('history-json', buildRunHistoryJson)).filter(isInPeriod).flatMap(({ row }) => row);
+    return session.printJson(runListOutput, listed);
+  }
+  const stored = await read('history-text', formatRunHistory);
+  const runs = stored.filter(isInPeriod);
+  if (runs.length === 0) return session.print(stored.length === 0 ? formatRunHistory([]) : 'No stored run began in this period.');
+  const isOmitted = ({ isUneventful }: ListedRun<string>): boolean => isUneventful === true && !all;
+  const lines = runs.flatMap((run) => (isOmitted(run) ? [] : run.row));
+  const omitted = formatOmittedRuns(runs.filter(isOmitted).flatMap(({ beganAtMs }) => beganAtMs ?? []));
+  session.print(`${lines.length === 0 ? '' : runHistoryHeading}${lines.join('')}${omitted}`);
 }
 
 /** The records know every guest that a run or a refresh has seen, so this works while the cluster is down. */

@@ -16,6 +16,9 @@ import { alertmanagerSchema } from './alertmanager.ts';
 import { nodeNameSchema, nodesSchema, rebootMethods, rebootModes } from './nodes.ts';
 import { schedulesSchema, startTimesSchema, timerModes, upgradeModes, windowsSchema } from './schedules.ts';
 
+/** With a run every night, a quarter can be reported throughout the next one. */
+export const defaultKeepRuns = 200;
+
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be a package name (* is allowed as a wildcard)');
 
 const storageServersSchema = z
@@ -250,7 +253,7 @@ export const keysSchema = z.strictObject({
       "Private keys for ssh. If empty: root's own keys, which Proxmox VE uses as well (`/root/.ssh/id_rsa`, `/root/.ssh/id_ed25519`).",
     ),
   keep_runs: integerKey(
-    100,
+    defaultKeepRuns,
     1,
     unlimited,
     'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first. Each named schedule counts separately, and its last success is always kept. Scheduled runs with nothing to do also count separately.',

@@ -47,15 +47,21 @@ export function findGuestPatch(state: RunState, guest: GuestFingerprint): GuestP
       planned !== undefined && isSameGuest(guest, { kind: planned.kind, vmid: planned.vmid, ...omitUndefined({ uid: steps[0]?.guestUid }) })
     );
   });
-  const result = turn && judgePatch(turn.node, state);
-  if (turn === undefined || result === undefined) return undefined;
-  const { node: machine } = turn;
+  return turn && findMachinePatch(state, turn.node);
+}
+
+/** This works for nodes and other machines too. */
+export function findMachinePatch(state: RunState, machine: string): GuestPatch | undefined {
+  const result = judgePatch(machine, state);
+  if (result === undefined) return undefined;
+  const turn = state.plan?.machines?.find(({ node }) => node === machine);
   const done = state.nodesDone.find(({ node }) => node === machine);
   const { changes, removals: removed } = getInstalledPackages(machine, state).set;
-  const packages = wasRolledBack(machine, state) ? (state.guestRollback?.updates ?? turn.set?.changes ?? []) : changes;
+  const packages = wasRolledBack(machine, state) ? (state.guestRollback?.updates ?? turn?.set?.changes ?? []) : changes;
   const rebooted = done?.rebooted === true || listRebootedMachines(state).includes(machine);
   const ranUpdateCommand = done?.ranUpdateCommand === true && !hasUpdateCommandChangedNothing(machine, state);
-  if (result === 'verified' && packages.length + removed.length === 0 && !rebooted && !ranUpdateCommand) return undefined;
+  const hasChanged = packages.length + removed.length > 0 || rebooted || ranUpdateCommand || state.rollback?.node === machine;
+  if (result === 'verified' && !hasChanged) return undefined;
   return { run: state.run, atMs: done?.atMs ?? state.lastAtMs, machine, result, packages, removed, rebooted, ranUpdateCommand };
 }
 

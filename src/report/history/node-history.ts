@@ -86,20 +86,23 @@ export function formatNodePatchHistory(
     return isKnownNode
       ? `No stored run has patched ${node}. Manual upgrades are not recorded.\n`
       : `No stored run mentions a node named ${node}.\n`;
-  const kernels = last.kernelAfter === undefined ? [] : [`kernel ${last.kernelBefore ?? 'unknown'} → ${last.kernelAfter}`];
+  const formatChanges = (record: NodePatchRecord): readonly string[] => [
+    ...(record.kernelAfter === undefined ? [] : [`  kernel ${record.kernelBefore ?? 'unknown'} → ${record.kernelAfter}`]),
+    ...formatPackageChanges(record, width),
+  ];
   return [
     ...wrapWithIndent(
       '',
       `${node} was last patched ${formatDateTime(last.atMs)} by run ${last.run}: ${formatNodePatchRecord(last)}`,
       width,
     ).map((line) => createColourizer(colour)('bold', line)),
-    ...kernels.map((line) => `  ${line}`),
-    ...formatPackageChanges(last, width),
+    ...formatChanges(last),
     ...last.left.flatMap((left) => wrapWithIndent('  remaining: ', left, width)),
-    ...(older.length === 0 ? [] : ['', 'earlier runs']),
-    ...older.flatMap((record) =>
-      wrapWithIndent(`  ${formatDateTime(record.atMs)}  `, `run ${record.run}: ${formatNodePatchRecord(record)}`, width),
-    ),
+    ...older.flatMap((record) => [
+      '',
+      ...wrapWithIndent(`${formatDateTime(record.atMs)}  `, `run ${record.run}: ${formatNodePatchRecord(record)}`, width),
+      ...formatChanges(record),
+    ]),
     '',
   ].join('\n');
 }

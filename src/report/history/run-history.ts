@@ -12,7 +12,7 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
-import { getRunOutcome } from '../../engine/outcome/outcome.ts';
+import { getRunOutcome, isIdleRun } from '../../engine/outcome/outcome.ts';
 import type { RunOutcome } from '../../model/run/outcome.ts';
 import { listMachineOutcomes } from '../status/machine-rows.ts';
 import { hasRunChangedAnything } from '../../engine/turns/machine-changes.ts';
@@ -20,11 +20,29 @@ import { getRunAudit, listResponsiblePeople } from '../run-report/audit-lines.ts
 import { describeTargets } from '../../model/plan/targets.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 import { formatGuestRollbackTarget } from '../../model/run/guest-rollback.ts';
+import { hasUpdateCommandChangedNothing } from '../../engine/turns/remaining-work.ts';
 
 /** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
 export type PastRun =
   | { readonly kind: 'read'; readonly state: RunState }
   | { readonly kind: 'damaged'; readonly run: string; readonly detail: string };
+
+export const runHistoryHeading = 'run                 began             outcome      took         result\n';
+
+/** Returns true for a timer's run that had nothing to do, or whose `update` commands found nothing new. */
+export function isUneventfulRun(state: RunState): boolean {
+  if (isIdleRun(state)) return true;
+  const { trigger, pauses, nodesDone } = state;
+  if (trigger !== 'timer' || pauses.length > 0 || nodesDone.length === 0 || getRunOutcome(state) !== 'finished') return false;
+  return nodesDone.every(({ node, packages, rebooted }) => packages === 0 && !rebooted && hasUpdateCommandChangedNothing(node, state));
+}
+
+/** @param startsMs - When each of the omitted runs began. */
+export function formatOmittedRuns(startsMs: readonly number[]): string {
+  const lastMs = startsMs.at(-1);
+  if (lastMs === undefined) return '';
+  return `${pluralize(startsMs.length, 'scheduled run')} changed nothing, most recently on ${formatDateTime(lastMs)}. To list every run, add --all.\n`;
+}
 
 /** Formats one line for each run. The runs must be ordered oldest first. */
 export function formatRunHistory(runs: readonly PastRun[]): string {

@@ -55,6 +55,7 @@ test('returns to the previous kernel after a confirmation, and does not go back 
   await assertCommand(program, 'rollback pve2 --yes', 3, /pve2 is already rolled back/);
   await assertCommand(program, 'updates --refresh', 0, /pve2 kernel pinned/);
   await assertCommand(program, 'history', 0, /rollback of pve2 to kernel 6.14.11-4-pve/);
+  await assertCommand(program, 'history --machines', 0, /rolled back on request.*rollback to: kernel 6.14.11-4-pve/);
 });
 
 test('changes nothing in a dry run, without a confirmation, or without a terminal', async () => {

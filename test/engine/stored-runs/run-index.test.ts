@@ -6,11 +6,12 @@ test('history lists old runs from its caches, survives their damage, and drops a
   const site = await NightlySite.create({}, '', 'stages: nodes');
   const { program } = site;
   await site.passNights(23);
-  const list = async (...options: readonly string[]) => (await program.calls(['history', ...options])).out.trim().split('\n');
+  const list = async (...options: readonly string[]) =>
+    (await program.calls(['history', '--all', ...options])).out.trim().split('\n').slice(1);
   const [lines, json] = [await list(), await list('--json')];
   assert.equal(lines.length, 23);
   assert.deepEqual(await list('--json'), json);
-  assert.equal((await list('--since', '2026-03-03')).length, 22);
+  assert.equal((await list('--since', '2026-03-03')).filter((line) => line.startsWith('202603')).length, 22);
   for (const path of ['cache/history-text', 'inventory/run-index.json'])
     program.disk.files.set(path, (program.disk.files.get(path) ?? assert.fail(path)).slice(0, 99));
   assert.deepEqual(await list(), lines);

@@ -28,9 +28,11 @@ of them security, rebooted, 6 min 30 s
   proxmox-kernel-6.14.8-pve  new      6.14.8-1         security
   openssl                    3.5.1-1  3.5.1-1+deb13u2  security
 
-earlier runs
-  2026-11-22 04:03  run 20261122-0400-3fa9: 2 packages, 2 of them security,
-                    rebooted, 6 min 30 s
+2026-11-22 04:03  run 20261122-0400-3fa9: 2 packages, 2 of them security,
+                  rebooted, 6 min 30 s
+  package                    before   after
+  proxmox-kernel-6.14.8-pve  new      6.14.8-1         security
+  openssl                    3.5.1-1  3.5.1-1+deb13u1  security
 `,
   );
 });

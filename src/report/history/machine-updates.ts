@@ -1,0 +1,76 @@
+/** Lists what runs have changed on each machine, who is responsible, and which of it was taken back. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { PackageChange } from '../../model/packages/package-set.ts';
+import { formatRollbackTarget } from '../../model/run/rollback.ts';
+import { getRunAudit, type RunAudit } from '../run-report/audit-lines.ts';
+import { findMachinePatch, type GuestPatch } from './guest-patches.ts';
+
+export interface MachineUpdate extends Omit<GuestPatch, 'packages'>, RunAudit {
+  readonly isScheduled: boolean;
+  readonly installed: readonly PackageChange[];
+  /** The packages that this run has installed, and that it or a later one has taken back. */
+  readonly rolledBack: readonly PackageChange[];
+  /** The snapshot, kernel or package version to which `proxroll rollback` was to return the machine. */
+  readonly rollbackTarget?: string;
+}
+
+/** An update as its own journal has it. A requested rollback also says which earlier updates it takes back. */
+export interface RecordedUpdate {
+  readonly update: MachineUpdate;
+  readonly takesBack?: { readonly runs: readonly string[]; readonly downgrades: readonly PackageChange[]; readonly kernel?: string };
+}
+
+/** A guest keeps its key when it is renamed. */
+export function getMachineKey(title: string): string {
+  const guest = parseGuestTitle(title);
+  return guest === undefined ? title : `${guest.kind}/${guest.vmid}`;
+}
+
+export function listRecordedUpdates(state: RunState): readonly RecordedUpdate[] {
+  const machines = new Set([...state.steps.values(), ...state.droppedSteps].map(({ step }) => step.node));
+  return [...machines].flatMap((machine) => {
+    const patch = findMachinePatch(state, machine);
+    return patch === undefined ? [] : [toRecordedUpdate(patch, state)];
+  });
+}
+
+function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): RecordedUpdate {
+  const { rollback, guestRollback } = state;
+  const update: MachineUpdate = { ...patch, ...getRunAudit(state), isScheduled: state.trigger === 'timer', installed: [], rolledBack: [] };
+  const rollbackTarget = rollback === undefined ? guestRollback && `snapshot ${guestRollback.snapshot}` : formatRollbackTarget(rollback);
+  if (rollbackTarget === undefined)
+    return { update: patch.result === 'rolled-back' ? { ...update, rolledBack: packages } : { ...update, installed: packages } };
+  const isDone = patch.result === (rollback === undefined ? 'taken-back' : 'verified');
+  return {
+    update: { ...update, rollbackTarget, result: isDone ? 'taken-back' : patch.result },
+    takesBack: {
+      runs: isDone ? (guestRollback?.runs ?? []) : [],
+      downgrades: rollback === undefined ? [] : packages,
+      ...omitUndefined({ kernel: isDone && rollback?.kind === 'kernel' ? rollback.from : undefined }),
+    },
+  };
+}
+
+/** @param recorded - Oldest first. A rollback affects only the updates before it. */
+export function applyRollbacks(recorded: readonly RecordedUpdate[]): readonly MachineUpdate[] {
+  const rollbacks = recorded.flatMap(({ update, takesBack }, index) =>
+    takesBack === undefined ? [] : [{ ...takesBack, index, key: getMachineKey(update.machine) }],
+  );
+  return recorded.map(({ update }, index) => {
+    const later = rollbacks.filter((rollback) => rollback.index > index && rollback.key === getMachineKey(update.machine));
+    const isTakenBack = ({ name, to }: PackageChange): boolean =>
+      later.some(
+        ({ runs, downgrades, kernel }) =>
+          runs.includes(update.run) ||
+          downgrades.some((downgrade) => downgrade.name === name && downgrade.from === to) ||
+          (/^(proxmox|pve)-kernel-/.test(name) && `${to}-pve` === kernel),
+      );
+    return {
+      ...update,
+      installed: update.installed.filter((change) => !isTakenBack(change)),
+      rolledBack: [...update.rolledBack, ...update.installed.filter(isTakenBack)],
+    };
+  });
+}

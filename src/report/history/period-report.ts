@@ -1,0 +1,100 @@
+/**
+ * Builds the report of an audit period, as things stood at its end. The updates come from the journals. The times of security fixes come from
+ * the inventory, so they include the fixes that somebody else has installed.
+ */
+import type { Inventory, InventoryRow, SeenFix } from '../../model/inventory/inventory.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import { applyRollbacks, getMachineKey, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
+
+export interface PeriodReport {
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  readonly gaps: readonly HistoryGap[];
+  readonly machines: readonly MachinePeriod[];
+}
+
+export const historyGapKinds = ['no-earlier-runs', 'deleted-runs', 'damaged-run', 'machines-unknown'] as const;
+
+export interface HistoryGap {
+  readonly kind: (typeof historyGapKinds)[number];
+  readonly untilMs?: number;
+  readonly run?: string;
+}
+
+export interface MachinePeriod {
+  readonly machine: string;
+  /** It is missing if the inventory does not have the machine. */
+  readonly enrolled?: boolean;
+  readonly updates: readonly MachineUpdate[];
+  readonly fixes: readonly TimedFix[];
+  /** The part of the period for which `fixes` is complete. It is missing if there is none. */
+  readonly fixesKnown?: { readonly sinceMs: number; readonly untilMs: number };
+}
+
+export interface TimedFix extends SeenFix {
+  /** It is missing if the fix was still open at the end of the period. */
+  readonly inUseAtMs?: number;
+  readonly days: number;
+  /** True if the fix was already there when the machine's record began. */
+  readonly mayBeOlder?: true;
+}
+
+export type RunUpdates = { readonly beganAtMs: number; readonly updates: readonly RecordedUpdate[] } | { readonly damagedRun: string };
+
+export interface StoredHistory {
+  /** Oldest first. */
+  readonly runs: readonly RunUpdates[];
+  readonly deletedUntilMs: number | undefined;
+  readonly inventory: QueryResult<Inventory>;
+}
+
+type Period = Pick<PeriodReport, 'sinceMs' | 'untilMs'>;
+
+/** @param since - Without it, the period begins with the oldest stored run or fix. */
+export function buildPeriodReport(history: StoredHistory, since: number | undefined, untilMs: number): PeriodReport {
+  const runs = history.runs.flatMap((run) => ('damagedRun' in run ? [] : [run]));
+  const rows = history.inventory.known ? history.inventory.value.rows : [];
+  const firstRunMs = Math.min(untilMs, ...runs.map(({ beganAtMs }) => beganAtMs));
+  const period = { sinceMs: since ?? Math.min(firstRunMs, ...rows.flatMap(({ fixHistory }) => fixHistory?.sinceMs ?? [])), untilMs };
+  const machines = new Map<string, MachinePeriod & { readonly updates: MachineUpdate[] }>(
+    rows.map((row) => [getMachineKey(row.title), { machine: row.title, enrolled: row.enrolled, updates: [], ...timeFixes(row, period) }]),
+  );
+  for (const update of applyRollbacks(runs.flatMap(({ updates }) => updates).filter((recorded) => recorded.update.atMs <= untilMs))) {
+    if (update.atMs < period.sinceMs) continue;
+    const key = getMachineKey(update.machine);
+    if (!machines.has(key)) machines.set(key, { machine: update.machine, updates: [], fixes: [] });
+    machines.get(key)?.updates.push(update);
+  }
+  return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines: [...machines.values()] };
+}
+
+function listGaps(
+  { runs, deletedUntilMs = -Infinity, inventory }: StoredHistory,
+  sinceMs: number,
+  firstRunMs: number,
+): readonly HistoryGap[] {
+  const gaps: HistoryGap[] = [];
+  if (deletedUntilMs >= sinceMs) gaps.push({ kind: 'deleted-runs', untilMs: deletedUntilMs });
+  else if (firstRunMs > sinceMs) gaps.push({ kind: 'no-earlier-runs', untilMs: firstRunMs });
+  for (const run of runs) if ('damagedRun' in run) gaps.push({ kind: 'damaged-run', run: run.damagedRun });
+  if (!inventory.known || inventory.value.guestListError !== undefined) gaps.push({ kind: 'machines-unknown' });
+  return gaps;
+}
+
+function timeFixes(row: InventoryRow, { sinceMs, untilMs }: Period): Pick<MachinePeriod, 'fixes' | 'fixesKnown'> {
+  const { fixHistory, reading, unreadableSinceMs = Infinity } = row;
+  if (fixHistory === undefined) return { fixes: [] };
+  const all: readonly (SeenFix & { readonly inUseAtMs?: number })[] = [...fixHistory.used, ...fixHistory.open];
+  const fixes = all.flatMap(({ name, version, firstSeenAtMs, inUseAtMs = Infinity }): readonly TimedFix[] => {
+    if (firstSeenAtMs > untilMs || inUseAtMs < sinceMs) return [];
+    const days = Math.round((10 * Math.max(0, Math.min(inUseAtMs, untilMs) - firstSeenAtMs)) / 86_400_000) / 10;
+    const mayBeOlder = firstSeenAtMs <= fixHistory.sinceMs ? (true as const) : undefined;
+    return [
+      { name, version, firstSeenAtMs, days, ...omitUndefined({ inUseAtMs: inUseAtMs > untilMs ? undefined : inUseAtMs, mayBeOlder }) },
+    ];
+  });
+  const lastKnownMs = reading === undefined || reading.isCommandOnly === true ? -Infinity : Math.min(reading.readAtMs, unreadableSinceMs);
+  const fixesKnown = { sinceMs: Math.max(sinceMs, fixHistory.sinceMs), untilMs: Math.min(untilMs, lastKnownMs) };
+  return fixesKnown.sinceMs > fixesKnown.untilMs ? { fixes } : { fixes, fixesKnown };
+}

@@ -1,0 +1,34 @@
+/** Sums up the runs of frequent schedules, which send no message of their own while all is well. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { getRunOutcome } from '../../engine/outcome/outcome.ts';
+import { isSecurityUpdate } from '../../model/packages/package-set.ts';
+import { formatList, pluralize } from '../../model/text/format.ts';
+import { applyRollbacks, getMachineKey, listRecordedUpdates } from './machine-updates.ts';
+
+/**
+ * Returns one sentence, unless no run is routine.
+ *
+ * @param week - All runs of the last seven days, oldest first, because any of them may be a rollback.
+ */
+export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunState) => boolean): string | undefined {
+  const runs = week.filter(isRoutine);
+  if (runs.length === 0) return undefined;
+  const updates = applyRollbacks(week.flatMap(listRecordedUpdates)).filter((update) => runs.some(({ run }) => run === update.run));
+  const installed = updates.flatMap((update) => update.installed);
+  const security = installed.filter(isSecurityUpdate).length;
+  const machines = new Set(updates.flatMap((update) => (update.installed.length === 0 ? [] : getMachineKey(update.machine))));
+  const commands = updates.filter(({ ranUpdateCommand }) => ranUpdateCommand).length;
+  const rollbacks = updates.filter(({ result, rolledBack }) => result === 'rolled-back' || rolledBack.length > 0).length;
+  const incomplete = runs.filter((state) => getRunOutcome(state) !== 'finished').length;
+  const work = [
+    installed.length === 0
+      ? 'installed no packages'
+      : `installed ${pluralize(installed.length, 'update')}${security === 0 ? '' : ` (${security} security)`} on ${pluralize(machines.size, 'machine')}`,
+    ...(commands === 0 ? [] : [`ran ${pluralize(commands, 'update command')}`]),
+  ];
+  const trouble = [
+    ...(rollbacks === 0 ? [] : [pluralize(rollbacks, 'rollback')]),
+    ...(incomplete === 0 ? [] : [pluralize(incomplete, 'incomplete run')]),
+  ];
+  return `In the last 7 days, ${pluralize(runs.length, 'other run')} ${formatList(work)}${trouble.length === 0 ? '' : `, with ${formatList(trouble)}`}.`;
+}
