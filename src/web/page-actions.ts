@@ -6,6 +6,7 @@ import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
 import { approvalFactsSchema, scheduleFactsSchema, scheduleNameSchema } from './schedule-facts.ts';
 import { richTextSchema, restoreCommands } from '../model/text/command-ranges.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
+import { timerOutlookSchema } from '../model/schedules/timer-outlook.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -83,6 +84,7 @@ const factsSchema = z.strictObject({
   /** A one-line description of each active hold. A hold keeps proxroll from patching a node or the whole cluster. */
   holds: z.array(z.string()),
   isClusterOnHold: z.boolean().optional(),
+  timer: timerOutlookSchema.optional(),
   isNextRunOnHold: z.boolean().optional(),
   /** True if the timer only runs approved plans. */
   requiresApproval: z.boolean().optional(),

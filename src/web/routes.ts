@@ -19,7 +19,6 @@ import { findMissingPrivileges, formatMissingPrivileges, getClusterVisibility, h
 import { createCachingResourceLoader } from './auth/resource-cache.ts';
 import { getPlanPermissionScope, getRunPermissionScope, getTargetPermissionScope, type PermissionScope } from './auth/scope.ts';
 import { extractPveTicketFromCookies } from './auth/ticket.ts';
-import { restrictInventory, restrictProblems } from './auth/visible-inventory.ts';
 import { bundleWebAssets } from './bundle-assets.mjs';
 import { createDashboardStatusRoute } from './status-api/status-route.ts';
 import { dashboardStatusPath } from './status-api/status-schema.ts';
@@ -192,7 +191,6 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const shared = schedule === undefined ? common : { ...common, stored: await selectSchedulePlan(store, common.stored, schedule) };
     const { stored, nowMs } = shared;
     const { request, rehearsal } = root;
-    const problems = stored.problems.known ? stored.problems.value : [];
     const areRunsSuspended = findUnfinishedDisplayedRun(stored)?.state.manualNode !== undefined;
     const viewer: WebUiUser = {
       ...account,
@@ -205,13 +203,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
       const isOwnRequest = request?.by === account.name && request.isRedacted;
       return {
         data: isOwnRequest ? { ...shared, request } : shared,
-        inventory: toDisplayedInventory(
-          restrictInventory(stored.inventory, account.permissions),
-          restrictProblems(problems, stored.inventory, account.permissions),
-          nowMs,
-          true,
-          areRunsSuspended,
-        ),
+        inventory: toDisplayedInventory(stored, nowMs, { restrictedTo: account.permissions, areRunsSuspended }),
         viewer,
         views: {
           home: renderRestrictedHomeSections,
@@ -229,8 +221,8 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     const rootFacts = root.getFacts(ticket, from, isBeforeRun ? startingFactsTtlMs : undefined);
     return {
       data: { ...shared, ...omitUndefined({ rootFacts, request, rehearsal }) },
-      inventory: common.stored.cache('inventory', Math.floor(nowMs / 60_000), () =>
-        toDisplayedInventory(stored.inventory, problems, nowMs, false, areRunsSuspended),
+      inventory: common.stored.cache('inventory', JSON.stringify([Math.floor(nowMs / 60_000), rootFacts?.timer]), () =>
+        toDisplayedInventory(stored, nowMs, { timer: rootFacts?.timer, areRunsSuspended }),
       ),
       viewer,
       views: {

@@ -2,28 +2,28 @@
 import { isUnscheduled } from '../model/inventory/inventory.ts';
 import { z } from 'zod';
 import { parseCveId } from '../model/cves/cve-id.ts';
-import { needsAttention, updateStatuses, type AssessedRow } from '../model/inventory/status.ts';
 import { compareNamesNaturally } from '../model/text/compare-names.ts';
+import { attentionLevels, isLeftAlone, needsAttention, type SummarizedRow } from '../model/inventory/machine-summary.ts';
 
 const rowsPerPage = 100;
 export const maxSearchLength = 100;
 
 export const tableFilters = {
   all: () => true,
-  attention: needsAttention,
+  attention: ({ summary }) => needsAttention(summary.level),
   security: ({ lastKnownCounts }) => (lastKnownCounts?.security ?? 0) > 0,
   restart: ({ needsRestart }) => needsRestart === true,
-  unknown: ({ row, whyUnknown }) => row.enrolled && whyUnknown !== undefined,
+  unknown: ({ row, whyUnknown }) => !isLeftAlone(row) && whyUnknown !== undefined,
   unsupported: ({ isOutOfSupport }) => isOutOfSupport,
   'not-enrolled': ({ row }) => !row.enrolled,
-} as const satisfies Readonly<Record<string, (assessed: AssessedRow) => boolean>>;
+} as const satisfies Readonly<Record<string, (assessed: SummarizedRow) => boolean>>;
 
 export type TableFilter = keyof typeof tableFilters;
 
 /** For each column, a function that returns the value to sort a row by. Rows without a value come last in both sort directions. */
 const sortValues = {
   name: ({ row }) => row.name,
-  status: ({ row, status, problems }) => (problems !== undefined ? -1 : row.enrolled ? updateStatuses.indexOf(status) : undefined),
+  status: ({ summary: { level } }) => (level === 'unchecked' ? undefined : attentionLevels.indexOf(level)),
   release: ({ row }) => row.release?.name,
   updates: ({ lastKnownCounts }) => lastKnownCounts?.pending,
   security: ({ lastKnownCounts }) => lastKnownCounts?.security,
@@ -31,7 +31,7 @@ const sortValues = {
   patched: ({ row }) => row.lastPatchedAtMs,
   checked: ({ dataAsOfMs }) => dataAsOfMs,
   next: ({ row }) => (row.enrolled ? Number(row.skipReason === undefined && !isUnscheduled(row)) : undefined),
-} as const satisfies Readonly<Record<string, (assessed: AssessedRow) => string | number | undefined>>;
+} as const satisfies Readonly<Record<string, (assessed: SummarizedRow) => string | number | undefined>>;
 
 export type TableColumn = keyof typeof sortValues;
 
@@ -86,9 +86,9 @@ export interface TablePage<Row> {
  *
  * @param rows - All rows, with the worst status first. Rows with equal sort values keep that order.
  */
-export function selectTablePage(rows: readonly AssessedRow[], { q, show, sort, order, page }: TableSelection): TablePage<AssessedRow> {
+export function selectTablePage(rows: readonly SummarizedRow[], { q, show, sort, order, page }: TableSelection): TablePage<SummarizedRow> {
   const matching = searchRows(rows, splitSearchWords(q)).filter(tableFilters[show]);
-  const getValue: (assessed: AssessedRow) => string | number | undefined = sortValues[sort];
+  const getValue: (assessed: SummarizedRow) => string | number | undefined = sortValues[sort];
   matching.sort((a, b) => {
     const [first, second] = [getValue(a), getValue(b)];
     if (first === undefined || second === undefined) return Number(first === undefined) - Number(second === undefined);
@@ -116,12 +116,12 @@ export function findSearchedCve(text: string): { readonly cve: string | undefine
   return { cve, words: words.filter((word) => word.toUpperCase() !== cve) };
 }
 
-export function searchRows(rows: readonly AssessedRow[], words: readonly string[]): readonly AssessedRow[] {
+export function searchRows(rows: readonly SummarizedRow[], words: readonly string[]): readonly SummarizedRow[] {
   return rows.filter((assessed) => words.every((word) => containsWord(assessed, word)));
 }
 
 /** Searches the machine's name, node and release, its pending packages, and the CVEs of its fixes. */
-function containsWord({ row }: AssessedRow, word: string): boolean {
+function containsWord({ row }: SummarizedRow, word: string): boolean {
   const contains = (text: string | undefined) => text?.toLowerCase().includes(word) === true;
   const { updates = [], keptBack = [] } = row.reading ?? {};
   return (

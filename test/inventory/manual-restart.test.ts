@@ -6,6 +6,7 @@ import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
 import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { renderMachineDetails } from '../../src/web/views/inventory/machine-details.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
+import { addSummary } from '../model/inventory/rows.ts';
 
 const pending = [{ name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin: 'Debian-Security:13/stable-security' }];
 const container = { kind: 'lxc', on: 'pve2', inside: { pending } };
@@ -37,7 +38,10 @@ test('a guest that no run restarts is shown with the command that does', async (
   const row = inventory.known ? inventory.value.rows.find(({ name }) => name === 'wiki') : undefined;
   assert.ok(row);
   const nowMs = program.clock.now();
-  assert.match(renderMachineDetails(assessInventoryRow(row, nowMs), false, nowMs).source, /not restarted for this.*pct reboot 120/);
+  assert.match(
+    renderMachineDetails(addSummary(assessInventoryRow(row, nowMs)), false, nowMs).source,
+    /not restarted for this.*pct reboot 120/,
+  );
 
   program.config = JSON.stringify({ guests: { patch: { 120: 'wiki' } } });
   await program.calls(['updates', '--refresh']);

@@ -46,7 +46,7 @@ test('a pinned node is not told to restart for kernel fixes that it would not bo
 test('the details, the plan and the check give the age of the pin', async () => {
   const cluster = new KernelCluster({ pve2: oldPin });
   const pin = 'pinned to kernel 6.14.11-4-pve for 41 days, so it does not boot 7.0.14-30-pve';
-  assert.ok(formatMachineUpdates(await assessPve2(cluster), { width: 300, colour: false }).includes(pin));
+  assert.ok(formatMachineUpdates(await assessPve2(cluster), 0, { width: 300, colour: false }).includes(pin));
   const { plan, findings } = await cluster.plan();
   assert.equal(plan.skippedMachines.find(({ subject }) => subject === 'pve2')?.why, pin);
   assert.equal(findings.find(({ check }) => check === 'kernel-pin')?.headline, `pve2 is ${pin}`);

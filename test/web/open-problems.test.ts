@@ -11,18 +11,21 @@ import { toJournalEntries, untilReboot } from '../report/run-fixtures.ts';
 import { answering } from './page-fixture.ts';
 
 const problem: MachineProblem = { machine: 'nas', kind: 'damage', summary: '<db> is down', steps: [{ text: 'mend it' }], sinceMs: 0 };
-const inventory = toDisplayedInventory(knownValue({ refreshedAtMs: 0, rows: [], history: [] }), [problem], 0, false);
+const inventory = toDisplayedInventory(
+  { inventory: knownValue({ refreshedAtMs: 0, rows: [], history: [] }), problems: knownValue([problem]) },
+  0,
+);
 
 test('a card shows the age, the cause and the first step, and folds the rest away', () => {
   assert.match(
     renderProblemCards([problem], 3 * 86_400_000).source,
-    /nas: needs repair, since [^<]+ \(3 days\)[^]*&lt;db&gt; is down[^]*mend it[^]*<details[^]*proxroll updates --refresh/,
+    /nas needs repair[^]*&lt;db&gt; is down[^]*Mend it[^]*nas, since [^]*<details/,
   );
 });
 
 test('the card of an excluded machine says that it is not watched, and does not advise a refresh', () => {
   const { source } = renderProblemCards([{ ...problem, isUnwatched: true }], 0);
-  assert.match(source, /nas: needs repair, no longer watched/);
+  assert.match(source, /nas needs repair \(no longer watched\)/);
   assert.doesNotMatch(source, /--refresh/);
 });
 
@@ -36,5 +39,5 @@ test('open problems stand below the map of a working run', async (context) => {
   const stored = { ...(await readWebUiStoredData(page.store)), problems: knownValue([problem]) };
   const viewer = { name: 'root@pam', token: '', findMissing: () => [] } as unknown as Parameters<typeof renderHomeSections>[1];
   const { cluster } = renderHomeSections({ stored, nowMs: page.now(), serverStartedAtMs: 0, isServiceActive: true }, viewer, inventory);
-  assert.match(cluster.source, /nas: needs repair/);
+  assert.match(cluster.source, /nas needs repair/);
 });

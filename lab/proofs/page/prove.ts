@@ -80,7 +80,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     ),
     createVerdict(
       'the sandboxed root process sets and ends a hold',
-      findMismatch(holds, /^The cluster is on hold: no scheduled run will start .*; The hold on the cluster was released/),
+      findMismatch(holds, /^Patching is on hold: no scheduled run will start .*; The hold was released/),
     ),
     createVerdict(
       'a check for updates fills the machine table',

@@ -14,6 +14,7 @@ import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
 import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { readTimerOutlook } from '../service/timer-outlook.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -73,9 +74,10 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         const search = searchInventoryForCve(assessment.rows, cve);
         return json ? session.printJson(cveSearchOutput, search) : session.print(formatCveSearch(search, options));
       }
-      if (json) return session.printJson(inventoryOutput, buildInventoryJson(inventory, assessment, name !== undefined));
-      if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, nowMs, options));
-      session.print(assessment.rows.map((row) => formatMachineUpdates(row, options)).join('\n'));
+      const timer = await readTimerOutlook(actions, nowMs);
+      if (json) return session.printJson(inventoryOutput, buildInventoryJson(inventory, assessment, timer, nowMs, name !== undefined));
+      if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, timer, nowMs, options));
+      session.print(assessment.rows.map((row) => formatMachineUpdates(row, nowMs, options)).join('\n'));
     });
 }
 

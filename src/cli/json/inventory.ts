@@ -17,6 +17,7 @@ import { advice, boolean, flag, list, named, number, object, oneOf, optional, te
 import { guestKind, machineTitle } from './machines.ts';
 import { queryResult, versionChangeFields, withholdingFields } from './packages.ts';
 import { openProblem } from './open-problem.ts';
+import { attentionLevels, coverages, exposureKinds, type MachineSummary } from '../../model/inventory/machine-summary.ts';
 
 const counts = named(
   'UpdateCounts',
@@ -38,17 +39,6 @@ const totals = object<InventoryTotals>({
   needRestart: [number, 'The machines that need a restart.'],
   skipped: [number, 'The machines that the next run skips.'],
 });
-
-type Summary = ReturnType<typeof buildInventorySummaryJson>;
-
-const summaryFields: Fields<Summary> = {
-  status: [oneOf(...updateStatuses), 'The worst status among the machines that are selected for patching.'],
-  why: [optional(text), 'Why there is no data, or why guests may be missing from it.', { as: 'reason' }],
-  refreshedAtMs: [optional(number), 'When the machines were last checked.'],
-  totals: [optional(totals), 'The sums over all machines.'],
-};
-
-export const inventorySummary = object<Summary>(summaryFields);
 
 const release = object<NonNullable<InventoryRow['release']>>({
   name: [text, 'The name and version, such as `Proxmox VE 8.4.1`.'],
@@ -114,6 +104,19 @@ const cveFix = object<CveFix>({
   isKernel: [flag, 'True if the fix is in a kernel.'],
 });
 
+const exposure = object<NonNullable<MachineSummary['exposure']>>({
+  kind: [oneOf(...exposureKinds), 'Why the fix is not in use.'],
+  sinceMs: [number, 'When the fix was first seen, support ended, or the machine became unreadable.'],
+});
+
+const machineSummary = object<MachineSummary>({
+  level: [oneOf(...attentionLevels), '`broken` and `attention` need a person, and `routine` is pending work that does not.'],
+  label: [text, 'Its most serious problem or its state, in words.'],
+  reason: [optional(text), 'Why it needs attention, if no open problem says so.'],
+  coverage: [oneOf(...coverages), '`patched` if proxroll installs its updates, or else why it does not.'],
+  exposure: [optional(exposure), 'Its oldest security fix that is not in use, if one is known.'],
+});
+
 type InventoryJson = ReturnType<typeof buildInventoryJson>;
 
 const machine = object<InventoryJson['machines'][number]>({
@@ -125,6 +128,7 @@ const machine = object<InventoryJson['machines'][number]>({
   enrolled: [boolean, 'True if it is selected for patching.'],
   release: [optional(release), 'Its operating system or product.'],
   status: [oneOf(...updateStatuses), 'Its most urgent condition.'],
+  summary: [machineSummary, 'What its row says in every view.'],
   problems: [optional(list(openProblem)), 'Its open problems, if it has any.'],
   counts: [optional(counts), 'Its pending updates. It is missing unless the data is current.'],
   lastKnownCounts: [optional(counts), 'Its pending updates when it was last read, however long ago.'],
@@ -151,8 +155,13 @@ const machine = object<InventoryJson['machines'][number]>({
 export const inventoryOutput = named(
   'Inventory',
   'The pending updates. An unknown value is missing, and never 0 or false.',
-  object<Summary & Partial<Pick<InventoryJson, 'machines'>>>({
-    ...summaryFields,
+  object<ReturnType<typeof buildInventorySummaryJson>>({
+    status: [oneOf(...updateStatuses), 'The worst status among the machines that are selected for patching.'],
+    level: [optional(oneOf('broken', 'attention', 'unknown', 'routine', 'ok')), 'How urgent the verdict is.'],
+    verdict: [optional(text), 'Whether all is well with these machines, in words.'],
+    why: [optional(text), 'Why there is no data, or why guests may be missing from it.', { as: 'reason' }],
+    refreshedAtMs: [optional(number), 'When the machines were last checked.'],
+    totals: [optional(totals), 'The sums over all machines.'],
     machines: [optional(list(machine)), 'The machines: those with open problems first, and then the worst status.'],
   }),
 );

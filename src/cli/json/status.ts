@@ -14,7 +14,7 @@ import type { buildRunStatusJson } from '../../report/status/status.ts';
 import type { buildInventorySummaryJson } from '../../report/updates/json.ts';
 import { changedField, objectWithChanged } from './changed.ts';
 import { findings, pause, warnings } from './findings.ts';
-import { inventorySummary } from './inventory.ts';
+import { inventoryOutput } from './inventory.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts, type Fields, internalField } from './json-type.ts';
 import {
   guestFields,
@@ -186,7 +186,7 @@ const clusterStatusFields: Fields<ClusterStatus> = {
   starting: [optional(boolean), 'True if proxroll.service has been started, and has not begun or resumed a run yet (`status` only).'],
   holds: [optional(list(hold)), 'The holds on the cluster and its nodes (`status` only).'],
   plannedHolds: [optional(list(hold)), 'The holds that begin later, where none is in force.'],
-  updates: [optional(inventorySummary), 'A summary of the pending updates (`status` only).'],
+  updates: [optional(inventoryOutput), 'A summary of the pending updates (`status` only).'],
   lastStart: [optional(lastStart), 'The last attempt to start a run, if it started none (`status` only).'],
   lostDrain: [optional(lostDrain), 'A drained node whose journal is lost (`status` only).'],
   nextRunAtMs: [optional(number), 'When the timer starts the next run (`status` only).'],

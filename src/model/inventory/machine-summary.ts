@@ -22,11 +22,27 @@ export const coverageLabels: Readonly<Record<Coverage, string>> = {
   'not-enrolled': 'not enrolled',
 };
 
+/** Each label can be followed by a duration, as in `pending for 3 days`. */
+export const exposureLabels: Readonly<Record<Exposure['kind'], string>> = {
+  pending: 'pending',
+  held: 'on hold',
+  'kept-back': 'kept back',
+  withheld: 'withheld',
+  'left-out': 'left out',
+  'needs-restart': 'fix not in use',
+  'kernel-pinned': 'kernel pinned',
+  'out-of-support': 'no fixes',
+  unreadable: 'unreadable',
+};
+export const exposureKinds = Object.keys(exposureLabels) as readonly Exposure['kind'][];
+
 /** It holds no package names and no outside text, so whoever may audit the machine may see all of it. */
 export interface MachineSummary {
   readonly level: AttentionLevel;
   /** Its most serious problem, or else its state, such as `stopped` or `up to date`. */
   readonly label: string;
+  /** Why it needs attention, if no open problem says so. */
+  readonly reason?: string;
   readonly coverage: Coverage;
   readonly exposure?: Pick<Exposure, 'kind' | 'sinceMs'>;
 }
@@ -40,6 +56,7 @@ export function needsAttention(level: AttentionLevel): boolean {
 }
 
 export function getCoverage(row: InventoryRow): Coverage {
+  if (row.exclusion !== undefined) return row.exclusion;
   if (!row.enrolled) return 'not-enrolled';
   if (row.isStopped === true) return 'stopped';
   return row.reading?.isCommandOnly === true ? 'command-only' : 'patched';
@@ -65,7 +82,7 @@ export function summarizeMachine(assessed: AssessedRow, timer: TimerOutlook | un
   const exposures = listExposures(assessed.row, nowMs);
   const [oldest] = exposures;
   return {
-    level: decideLevel(assessed, exposures, timer),
+    ...decideLevel(assessed, exposures, timer),
     label: listStatusLabels(assessed)[0],
     coverage: getCoverage(assessed.row),
     ...omitUndefined({ exposure: oldest && { kind: oldest.kind, sinceMs: oldest.sinceMs } }),
@@ -82,16 +99,36 @@ export function listStatusLabels(assessed: AssessedRow): readonly [string, ...st
   return [`${problemLabels[problem.kind]}${isWatched(problem) ? '' : ', no longer watched'}`, ...(isImplied ? [] : [state])];
 }
 
-function decideLevel(assessed: AssessedRow, exposures: readonly Exposure[], timer: TimerOutlook | undefined): AttentionLevel {
+function decideLevel(
+  assessed: AssessedRow,
+  exposures: readonly Exposure[],
+  timer: TimerOutlook | undefined,
+): Pick<MachineSummary, 'level' | 'reason'> {
   const { row, status, whyUnknown, isCommandOnly } = assessed;
   const problems = assessed.problems?.filter(isWatched) ?? [];
-  if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return 'broken';
-  if (problems.length > 0) return 'attention';
-  if (isLeftAlone(row) || isOnlyUntracked(assessed)) return 'unchecked';
-  if (exposures.some(outlastsRuns) || hasManualWork(assessed)) return 'attention';
-  if (whyUnknown !== undefined && isCommandOnly !== true) return 'unknown';
-  if (status === 'up-to-date') return 'ok';
-  return hasComingRun(row, timer) ? 'routine' : 'attention';
+  if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return { level: 'broken' };
+  if (problems.length > 0) return { level: 'attention' };
+  if (isLeftAlone(row) || isOnlyUntracked(assessed)) return { level: 'unchecked' };
+  const work = describeManualWork(assessed, exposures);
+  if (work !== undefined) return { level: 'attention', reason: work };
+  if (whyUnknown !== undefined && isCommandOnly !== true) return { level: 'unknown' };
+  if (status === 'up-to-date' && exposures.length === 0) return { level: 'ok' };
+  const reason = explainMissingRun(row, timer);
+  return reason === undefined ? { level: 'routine' } : { level: 'attention', reason };
+}
+
+function describeManualWork(
+  { row, needsRestart, kernelPin, isOutOfSupport }: AssessedRow,
+  exposures: readonly Exposure[],
+): string | undefined {
+  if (isOutOfSupport) return 'it needs a newer release';
+  if (row.worsening !== undefined) return 'it may have got worse';
+  if (row.drainedSinceMs !== undefined) return 'it is out of service';
+  if (kernelPin !== undefined) return 'it stays on an old kernel';
+  if (row.reading?.rejectedVersions !== undefined) return 'it uses a rejected version';
+  if (exposures.some(outlastsRuns)) return 'a security fix is held back';
+  // A node gets its restart with the next kernel.
+  return row.kind !== 'node' && needsRestart === true && row.reading?.manualRestartAdvice !== undefined ? 'no run restarts it' : undefined;
 }
 
 function outlastsRuns(exposure: Exposure): boolean {
@@ -99,15 +136,10 @@ function outlastsRuns(exposure: Exposure): boolean {
   return exposure.kind !== 'pending' && exposure.kind !== 'needs-restart' && exposure.kind !== 'unreadable';
 }
 
-function hasManualWork({ row: { kind, reading, worsening, drainedSinceMs }, needsRestart, kernelPin }: AssessedRow): boolean {
-  // A node gets its restart with the next kernel.
-  if (kind !== 'node' && needsRestart === true && reading?.manualRestartAdvice !== undefined) return true;
-  return [worsening, drainedSinceMs, kernelPin, reading?.rejectedVersions].some((fact) => fact !== undefined);
-}
-
-function hasComingRun(row: InventoryRow, timer: TimerOutlook | undefined): boolean {
-  if (row.skipReason !== undefined || isUnscheduled(row)) return false;
-  return (
-    timer?.starts.some(({ schedule, obstacle }) => obstacle !== 'configuration' && (row.schedules?.includes(schedule) ?? true)) ?? true
-  );
+function explainMissingRun(row: InventoryRow, timer: TimerOutlook | undefined): string | undefined {
+  if (row.skipReason !== undefined) return row.hold === undefined ? 'the next run will skip it' : 'it is on hold';
+  if (isUnscheduled(row)) return 'no schedule patches it';
+  const starts = timer?.starts.filter(({ schedule }) => row.schedules?.includes(schedule) ?? true);
+  if (starts?.length === 0) return 'no run is scheduled';
+  return starts?.every(({ obstacle }) => obstacle === 'configuration') === true ? 'its next run cannot start' : undefined;
 }

@@ -1,9 +1,10 @@
 /** Decides the status of each machine and of the whole inventory. No other code may conclude that something is up to date. */
 import { compareNamesNaturally } from '../text/compare-names.ts';
-import type { Inventory, InventoryRow, UpdateReading } from './inventory.ts';
+import type { FixHistory, Inventory, InventoryRow, UpdateReading } from './inventory.ts';
 import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import { measureAge } from '../time/age.ts';
 import type { MachineProblem } from '../records/open-problems.ts';
+import { stripArchitecture } from '../packages/package-set.ts';
 
 /** The statuses, worst first. Only `up-to-date` may be shown as healthy. */
 export const updateStatuses = [
@@ -124,20 +125,25 @@ export function assessInventory(
     problems.filter(isWatched),
   );
   const mayLackRows = inventory.guestListError !== undefined;
-  const countRows = (matches: (assessed: AssessedRow) => boolean) => enrolled.filter(matches).length;
   return {
     status: mayLackRows && getRank(worst) > getRank('unknown') ? 'unknown' : worst,
     rows,
     problems,
-    totals: {
-      enrolled: enrolled.length,
-      notEnrolled: rows.length - enrolled.length,
-      updates: sumCounts(enrolled.flatMap(({ lastKnownCounts }) => lastKnownCounts ?? [])),
-      unknown: countRows(({ whyUnknown }) => whyUnknown !== undefined),
-      outOfSupport: countRows(({ isOutOfSupport }) => isOutOfSupport),
-      needRestart: countRows(({ needsRestart }) => needsRestart === true),
-      skipped: countRows(({ row }) => row.skipReason !== undefined && row.drainedSinceMs === undefined),
-    },
+    totals: sumRows(rows, (row) => row.enrolled),
+  };
+}
+
+export function sumRows(rows: readonly AssessedRow[], isCounted: (row: InventoryRow) => boolean): InventoryTotals {
+  const enrolled = rows.filter(({ row }) => isCounted(row));
+  const countRows = (matches: (assessed: AssessedRow) => boolean) => enrolled.filter(matches).length;
+  return {
+    enrolled: enrolled.length,
+    notEnrolled: rows.length - enrolled.length,
+    updates: sumCounts(enrolled.flatMap(({ lastKnownCounts }) => lastKnownCounts ?? [])),
+    unknown: countRows(({ whyUnknown }) => whyUnknown !== undefined),
+    outOfSupport: countRows(({ isOutOfSupport }) => isOutOfSupport),
+    needRestart: countRows(({ needsRestart }) => needsRestart === true),
+    skipped: countRows(({ row }) => row.skipReason !== undefined && row.drainedSinceMs === undefined),
   };
 }
 
@@ -160,10 +166,6 @@ function applyProblems(status: UpdateStatus, problems: readonly MachineProblem[]
   return status === 'up-to-date' && problems.length > 0 ? 'open-problem' : status;
 }
 
-export function needsAttention({ row, status, problems = [] }: AssessedRow): boolean {
-  return row.enrolled ? status !== 'up-to-date' : problems.some(isWatched);
-}
-
 export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRow {
   const { reading, readError } = row;
   const isOutOfSupport = hasSupportEnded(row.release?.supportEndsOn, nowMs);
@@ -177,7 +179,7 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   if (reading === undefined) return finish(unread, { whyUnknown: readError ?? 'it has not been inspected yet' });
 
   const { readAtMs, listsFetchedAtMs, restartReasons } = reading;
-  const counts = countUpdates(reading);
+  const counts = countUpdates(reading, row.fixHistory);
   const lastKnown = {
     ...(reading.isCommandOnly === true && counts.pending === 0 ? {} : { lastKnownCounts: counts }),
     ...(reading.kernelPin === undefined ? {} : { kernelPin: advanceKernelPinAge(reading.kernelPin, readAtMs, nowMs) }),
@@ -241,15 +243,21 @@ export function isRecent(atMs: number, nowMs: number): boolean {
   return nowMs - atMs <= maxInventoryAgeMs && atMs - nowMs <= maxClockSkewMs;
 }
 
-function countUpdates({ updates, keptBack, unnamedUpdates = 0 }: UpdateReading): UpdateCounts {
+function countUpdates(
+  { updates, keptBack, keptBackFixes = [], unnamedUpdates = 0 }: UpdateReading,
+  history: FixHistory | undefined,
+): UpdateCounts {
   const security = updates.filter((update) => update.class === 'security');
-  // apt does not print the repository of a package that it keeps back, so such an update may be a security update.
+  const blocked = keptBackFixes.flatMap(
+    ({ name }) => history?.open.filter((fix) => fix.name === stripArchitecture(name) && fix.isInstalled !== true) ?? [],
+  );
+  // Any other package that apt keeps back may be a security update too.
   const withoutDetails = keptBack.length + unnamedUpdates;
   return {
     pending: updates.length + withoutDetails,
-    security: security.length,
-    unclassified: updates.filter((update) => update.class === 'unclassified').length + withoutDetails,
-    ...findEarliest(security.map(({ firstSeenAtMs }) => firstSeenAtMs)),
+    security: security.length + keptBackFixes.length,
+    unclassified: updates.filter((update) => update.class === 'unclassified').length + Math.max(0, withoutDetails - keptBackFixes.length),
+    ...findEarliest([...security, ...blocked].map(({ firstSeenAtMs }) => firstSeenAtMs)),
   };
 }
 

@@ -8,7 +8,7 @@ import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { formatTitledBlock, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
-import { formatDrainNote, formatUpdateCounts, hasGuidedUpgrade, listStatusLabels } from './overview.ts';
+import { formatDrainNote, formatUpdateCounts, hasGuidedUpgrade, formatDay } from './overview.ts';
 import { formatCvesOfPackages, formatPackageTable } from './package-table.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../model/kernels/kernel-pin.ts';
 import { formatWithholding } from '../../model/rejected-versions/rejection-text.ts';
@@ -16,9 +16,12 @@ import { isWorsening } from '../../model/records/machine-record.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { formatGuestReleaseCheck } from '../../model/cluster/supported-upgrade.ts';
 import { rich, type RichText } from '../../model/text/rich-text.ts';
+import { listStatusLabels } from '../../model/inventory/machine-summary.ts';
+import { listExposures } from '../../model/inventory/exposure.ts';
+import { describeExposure } from '../../model/inventory/exposure-text.ts';
 
 /** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
-export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: TextOutputOptions): string {
+export function formatMachineUpdates(assessed: AssessedRow, nowMs: number, { width, colour }: TextOutputOptions): string {
   const { row, counts } = assessed;
   const updates = [...(row.reading?.updates ?? [])].sort((a, b) => updateClasses.indexOf(a.class) - updateClasses.indexOf(b.class));
   const formatEntries = (entries: readonly (readonly [string, string])[]) =>
@@ -27,6 +30,9 @@ export function formatMachineUpdates(assessed: AssessedRow, { width, colour }: T
   return [
     `${createColourizer(colour)('bold', row.title)}: ${listStatusLabels(assessed).join('; ')}`,
     ...listFacts(assessed).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
+    ...listExposures(row, nowMs).flatMap((exposure) =>
+      wrapWithIndent(`  ${'exposed'.padEnd(15)}`, `since ${formatDay(exposure.sinceMs)}: ${describeExposure(exposure)}`, width),
+    ),
     ...(updates.length === 0 ? [] : ['', ...(counts === undefined ? ['Last known updates:'] : []), ...formatPackageTable(updates, width)]),
     ...formatTitledBlock('Updates that no run installs:', formatEntries(updates.flatMap(describeWithholding))),
     ...formatTitledBlock('CVEs named in the changelogs:', formatCvesOfPackages(updates, width)),

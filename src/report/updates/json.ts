@@ -1,16 +1,25 @@
 /** Builds the JSON output of `proxroll updates`. An unknown value is omitted, and never reported as 0 or false. */
 import type { Inventory } from '../../model/inventory/inventory.ts';
-import { assessInventory, type AssessedRow, type InventoryAssessment } from '../../model/inventory/status.ts';
+import { assessInventory, type InventoryAssessment } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { summarizeMachine, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
+import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { formatVerdict, judgeSite } from './verdict.ts';
 
 export function buildUnknownInventoryJson(why: string) {
   return { status: 'unknown' as const, why };
 }
 
 /** Builds the summary that `status --json` includes. */
-export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs: number, problems: readonly MachineProblem[]) {
-  return stored.known ? buildSummary(stored.value, assessInventory(stored.value, nowMs, problems)) : buildUnknownInventoryJson(stored.why);
+export function buildInventorySummaryJson(
+  stored: QueryResult<Inventory>,
+  nowMs: number,
+  problems: readonly MachineProblem[],
+  timer?: TimerOutlook,
+) {
+  if (!stored.known) return buildUnknownInventoryJson(stored.why);
+  return buildInventoryJson(stored.value, assessInventory(stored.value, nowMs, problems), timer, nowMs, false);
 }
 
 /**
@@ -19,15 +28,21 @@ export function buildInventorySummaryJson(stored: QueryResult<Inventory>, nowMs:
  * @param withPackages - Whether to list each machine's packages. The overview omits them, because a large cluster has hundreds of
  * thousands.
  */
-export function buildInventoryJson(inventory: Inventory, assessment: InventoryAssessment, withPackages: boolean) {
-  return { ...buildSummary(inventory, assessment), machines: assessment.rows.map((row) => buildMachineJson(row, withPackages)) };
+export function buildInventoryJson(
+  { refreshedAtMs, guestListError }: Inventory,
+  assessment: InventoryAssessment,
+  timer: TimerOutlook | undefined,
+  nowMs: number,
+  withPackages: boolean,
+) {
+  const { status, totals, problems } = assessment;
+  const rows = assessment.rows.map((assessed) => ({ ...assessed, summary: summarizeMachine(assessed, timer, nowMs) }));
+  const verdict = judgeSite({ rows, problems, timer, guestListError }, nowMs);
+  const machines = rows.map((row) => buildMachineJson(row, withPackages));
+  return { status, level: verdict.level, verdict: formatVerdict(verdict), why: guestListError, refreshedAtMs, totals, machines };
 }
 
-function buildSummary({ refreshedAtMs, guestListError }: Inventory, { status, totals }: InventoryAssessment) {
-  return { status, why: guestListError, refreshedAtMs, totals };
-}
-
-function buildMachineJson({ row, ...assessment }: AssessedRow, withPackages: boolean) {
+function buildMachineJson({ row, ...assessment }: SummarizedRow, withPackages: boolean) {
   const { kind, name, title, node, vmid, enrolled, release, reading, lastPatchedAtMs, drainedSinceMs, skipReason, cveFixes } = row;
   return {
     kind,

@@ -23,11 +23,13 @@ import type { PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { WithheldUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates } from '../../model/rejected-versions/rejection-text.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { getProblemLabel } from '../status/open-problems.ts';
 import { isNoteReported } from '../status/repeated-problems.ts';
 import { isWorsening } from '../../model/records/machine-record.ts';
 import { formatGuestReleaseCheck, oldRelease } from '../../model/cluster/supported-upgrade.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { isLeftAlone, summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
+import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { describeUnchecked, formatVerdict, judgeSite } from './verdict.ts';
 
 /** Formats the short summary that `status` shows. */
 export function formatInventorySummary(
@@ -47,6 +49,7 @@ const columns: readonly TextTableColumn[] = [
   { title: 'status' },
   { title: 'updates' },
   { title: 'security' },
+  { title: 'exposed', omissionOrder: 4 },
   { title: 'release', omissionOrder: 1 },
   { title: 'patched', omissionOrder: 2 },
   { title: 'data age', omissionOrder: 3 },
@@ -56,19 +59,23 @@ const columns: readonly TextTableColumn[] = [
 export function formatInventoryOverview(
   inventory: Inventory,
   assessment: InventoryAssessment,
+  timer: TimerOutlook | undefined,
   nowMs: number,
   options: TextOutputOptions,
 ): string {
   const { width } = options;
-  const rows = assessment.rows.map((assessed) => ({ cells: formatCells(assessed, nowMs) }));
-  const notes = assessment.rows.flatMap((assessed) => {
-    const { enrolled, name, title, drainedSinceMs } = assessed.row;
+  const summarized = summarizeRows(assessment.rows, timer, nowMs);
+  const verdict = judgeSite({ ...inventory, rows: summarized, problems: assessment.problems, timer }, nowMs);
+  const rows = summarized.map((assessed) => ({ cells: formatCells(assessed, nowMs) }));
+  const notes = summarized.flatMap((assessed) => {
+    const { name, title, drainedSinceMs } = assessed.row;
     const drainNote = drainedSinceMs === undefined ? '' : formatDrainNote(name, drainedSinceMs);
-    const texts = enrolled ? [drainNote, joinText(listRowNotes(assessed), '; ')] : [];
+    const texts = [drainNote, isLeftAlone(assessed.row) ? '' : joinText(listRowNotes(assessed), '; ')];
     return texts.flatMap((text) => (text === '' ? [] : wrapWithIndent(`  ${title}: `, text, width)));
   });
   const hasUnclassified = assessment.totals.updates.unclassified > 0;
   return [
+    ...wrapWithIndent('', formatVerdict(verdict), width),
     ...formatSummary(inventory, assessment, nowMs, options),
     '',
     ...formatTable(columns, rows, width),
@@ -90,13 +97,16 @@ export function hasGuidedUpgrade({ kind, enrolled, release }: InventoryRow): boo
 }
 
 function formatSummary(
-  { refreshedAtMs, guestListError, rows }: Inventory,
-  { status, totals, rows: assessed, problems: open }: InventoryAssessment,
+  inventory: Inventory,
+  { rows: all, problems: open }: InventoryAssessment,
   nowMs: number,
   options: TextOutputOptions,
   hint: RichText = '',
 ): readonly string[] {
-  const { updates, enrolled, notEnrolled, unknown, outOfSupport, needRestart, skipped } = totals;
+  const { refreshedAtMs, guestListError } = inventory;
+  const rows = inventory.rows.filter((row) => !isLeftAlone(row));
+  const { status, totals, rows: assessed } = assessInventory({ ...inventory, rows }, nowMs, open);
+  const { updates, enrolled, unknown, outOfSupport, needRestart, skipped } = totals;
   const countMachines = (count: number, what: string) => (count === 0 ? [] : [`${pluralize(count, 'machine')} ${what}`]);
   const commandOnly = assessed.filter(({ isCommandOnly }) => isCommandOnly).length;
   const worsened = rows.flatMap(({ name, worsening }) =>
@@ -125,12 +135,9 @@ function formatSummary(
   ];
   const isUpToDate = status === 'up-to-date' && worsened.length === 0;
   const verdict = isUpToDate ? `${pluralize(enrolled, 'machine')} up to date` : problems.join('; ') || updateStatusLabels[status];
-  const others = notEnrolled === 0 ? '' : ` Not checked: ${pluralize(notEnrolled, 'guest that is', 'guests that are')} not enrolled.`;
-  const colour = isUpToDate
-    ? 'green'
-    : status === 'needs-repair' || status === 'got-worse' || outOfSupport > 0 || updates.security > 0
-      ? 'red'
-      : 'yellow';
+  const unchecked = describeUnchecked(all.filter(({ row }) => isLeftAlone(row)));
+  const others = unchecked === undefined ? '' : ` ${unchecked}.`;
+  const colour = isUpToDate ? 'green' : status === 'needs-repair' || status === 'got-worse' || outOfSupport > 0 ? 'red' : 'yellow';
   return formatHeadline(rich`${verdict}. ${formatCheckAge(refreshedAtMs, assessed, nowMs)}${others}${hint}`, colour, options);
 }
 
@@ -158,25 +165,19 @@ export function formatUpdateCounts({ pending, security, unclassified }: UpdateCo
   return `${pluralize(pending, 'update')} pending (${security} security${rest})`;
 }
 
-/** Names the machine's most serious problem, and then its update status if that says more. */
-export function listStatusLabels({ status, problems: [problem] = [] }: AssessedRow): readonly [string, ...string[]] {
-  if (problem === undefined) return [updateStatusLabels[status]];
-  const isImplied = status === 'needs-repair' || status === 'got-worse' || status === 'open-problem' || status === 'skipped';
-  return [getProblemLabel(problem), ...(isImplied ? [] : [updateStatusLabels[status]])];
-}
-
-function formatCells(assessed: AssessedRow, nowMs: number): readonly string[] {
-  const { row, counts, lastKnownCounts, dataAsOfMs } = assessed;
-  const unknown = row.enrolled ? 'unknown' : '-';
+function formatCells(assessed: SummarizedRow, nowMs: number): readonly string[] {
+  const { row, counts, lastKnownCounts, dataAsOfMs, summary } = assessed;
+  const unknown = isLeftAlone(row) ? '-' : 'unknown';
   // Stale data can prove that updates are pending, but not that a machine is up to date, so a count of 0 is shown as unknown.
   const formatLowerBound = (count = 0) => (count === 0 ? unknown : `${count} or more`);
   return [
     row.title,
-    listStatusLabels(assessed)[0],
+    summary.label,
     counts === undefined ? formatLowerBound(lastKnownCounts?.pending) : `${counts.pending}`,
     counts === undefined
       ? formatLowerBound(lastKnownCounts?.security)
       : `${counts.security}${counts.unclassified === 0 ? '' : ` +${counts.unclassified}?`}`,
+    summary.exposure === undefined ? '-' : formatAge(summary.exposure.sinceMs, nowMs),
     row.release?.name.replace(' GNU/Linux', '').replace(/ \(.*\)$/, '') ?? unknown,
     row.lastPatchedAtMs === undefined ? '-' : formatDay(row.lastPatchedAtMs),
     dataAsOfMs === undefined ? unknown : formatAge(dataAsOfMs, nowMs),

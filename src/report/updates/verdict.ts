@@ -7,8 +7,9 @@ import {
   summarizeRows,
   type AttentionLevel,
   type SummarizedRow,
+  getCoverage,
 } from '../../model/inventory/machine-summary.ts';
-import { assessInventory, isProblemOfRow, isWatched } from '../../model/inventory/status.ts';
+import { assessInventory, isProblemOfRow, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
@@ -48,7 +49,12 @@ export function judgeInventory(
 
 export function judgeSite(facts: SiteFacts, nowMs: number): SiteVerdict {
   const [level, headline] = findFault(facts) ?? findGap(facts) ?? describeSoundSite(facts);
-  return { level, headline, nextRun: facts.timer && describeNextRun(facts.timer, nowMs), unchecked: describeUnchecked(facts) };
+  return {
+    level,
+    headline,
+    nextRun: facts.timer && describeNextRun(facts.timer, nowMs),
+    unchecked: describeUnchecked(selectRows(facts, 'unchecked')),
+  };
 }
 
 /** Returns a line such as `All 7 running machines are up to date. Next run: Tue 03:00.` */
@@ -111,10 +117,9 @@ function describeNextRun({ starts }: TimerOutlook, nowMs: number): string {
   return start.obstacle === undefined ? `Next run: ${when}` : texts[start.obstacle];
 }
 
-function describeUnchecked(facts: SiteFacts): string | undefined {
-  const rows = selectRows(facts, 'unchecked');
+export function describeUnchecked(rows: readonly AssessedRow[]): string | undefined {
   const counts = coverages.flatMap((coverage) => {
-    const count = rows.filter(({ summary }) => summary.coverage === coverage).length;
+    const count = rows.filter(({ row }) => getCoverage(row) === coverage).length;
     return count === 0 ? [] : `${count} ${coverageLabels[coverage]}`;
   });
   return counts.length === 0 ? undefined : `Not checked: ${formatList(counts)}`;

@@ -9,10 +9,14 @@ import { PveApiUnavailableError, createPveAccessApi, LoginRejectedError, type Pv
 import { formatPveApiTokenHeader, parsePveApiToken } from './api-token.ts';
 import { resolvePermissions, type AccountPermissions } from './permissions.ts';
 import { formatPveTicketCookieHeader, parsePveTicket } from './ticket.ts';
+import { listAuditableRows } from './token-rows.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
 
 export interface WebAccount {
   readonly name: string;
   readonly permissions: AccountPermissions;
+  /** For an API token, the ids of the inventory's rows that it may see. */
+  readonly auditableRows?: ReadonlySet<string>;
 }
 
 export type LoginResult =
@@ -44,20 +48,32 @@ export async function verifyLogin(
   if (typeof parsed === 'string') return { kind: parsed };
   const client = createPveAccessApi(http, { cookie: formatPveTicketCookieHeader(ticket) }, clientAddress, api);
   // ACLs do not restrict root@pam, so its privileges on `/` apply to every node and guest.
-  return toLoginResult(parsed.user, parsed.user === 'root@pam' ? loadTopLevelPermissions(client) : loadPermissions(client, listResources));
+  return toLoginResult(async () => ({
+    name: parsed.user,
+    permissions: await (parsed.user === 'root@pam' ? loadTopLevelPermissions(client) : loadPermissions(client, listResources)),
+  }));
 }
 
-/** The result ignores ACLs below `/`, so it must not be used to show or change a single node or guest. */
-export async function verifyApiToken({ http, api }: LoginPorts, authorizationHeader: string, clientAddress: string): Promise<LoginResult> {
+/** The permissions ignore ACLs below `/`, so only `auditableRows` may decide whether a single machine is shown. */
+export async function verifyApiToken(
+  { http, api }: LoginPorts,
+  authorizationHeader: string,
+  clientAddress: string,
+  listRows: () => Promise<readonly InventoryRow[]>,
+): Promise<LoginResult> {
   const token = parsePveApiToken(authorizationHeader);
   if (token === undefined) return { kind: 'none' };
   const client = createPveAccessApi(http, { authorization: formatPveApiTokenHeader(token) }, clientAddress, api);
-  return toLoginResult(token.id, loadTopLevelPermissions(client));
+  return toLoginResult(async () => ({
+    name: token.id,
+    permissions: await loadTopLevelPermissions(client),
+    auditableRows: await listAuditableRows(client, await listRows()),
+  }));
 }
 
-async function toLoginResult(name: string, permissions: Promise<AccountPermissions>): Promise<LoginResult> {
+async function toLoginResult(loadAccount: () => Promise<WebAccount>): Promise<LoginResult> {
   try {
-    return { kind: 'person', account: { name, permissions: await permissions } };
+    return { kind: 'person', account: await loadAccount() };
   } catch (error) {
     if (error instanceof LoginRejectedError) return { kind: 'refused' };
     if (error instanceof PveApiUnavailableError) return { kind: 'silent', why: error.message };

@@ -4,11 +4,10 @@
  */
 import { z } from 'zod';
 import { readJsonFile } from '../../engine/state-files/json-file.ts';
-import { isWatched } from '../../model/inventory/status.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
-import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
 import type { ScheduleStatus } from '../../model/schedules/schedule-status.ts';
 import { ignoreFileError, type StateStore } from '../../ports/store.ts';
+import { buildTimerOutlook, timerOutlookSchema } from '../../model/schedules/timer-outlook.ts';
 
 const path = 'inventory/schedules.json';
 const maxAgeMs = 60 * 60_000;
@@ -19,6 +18,8 @@ const summarySchema = z.object({
   startsMs: z.array(z.number()),
   failingSchedules: z.number(),
   hasOrphanedDrain: z.boolean(),
+  /** Releases up to 0.8.0 did not store it. */
+  starts: timerOutlookSchema.shape.starts.optional(),
 });
 
 export type ScheduleSummary = Readonly<z.infer<typeof summarySchema>>;
@@ -37,7 +38,7 @@ export function summarizeSchedules(
   return {
     atMs: nowMs,
     startsMs: schedules.flatMap((schedule) => findNextWorkMs(schedule) ?? []),
-    failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(isWatched), nowMs)).length,
+    ...buildTimerOutlook(schedules, problems, nowMs),
     hasOrphanedDrain,
   };
 }

@@ -14,31 +14,44 @@ import type { WebUiViewData } from '../page-data.ts';
 import { isRunActive } from '../views/runs/run.ts';
 import { readScheduleSummary } from './schedule-summary.ts';
 import { buildDashboardStatus, type DashboardFacts } from './status.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
 
 export function createDashboardStatusRoute(
   ports: LoginPorts & { readonly store: StateStore; readonly clock: Clock },
   getViewData: () => Promise<WebUiViewData>,
 ): (request: WebUiRequest) => Promise<WebUiTextResponse> {
+  const listRows = async (): Promise<readonly InventoryRow[]> => {
+    const { inventory } = (await getViewData()).stored;
+    return inventory.known ? inventory.value.rows : [];
+  };
   // The cache is separate from that of the browsers, so that a verified token is never taken for a login.
-  const getLogin = createCachingLoginVerifier(ports.clock, (header, from) => verifyApiToken(ports, header, from));
+  const getLogin = createCachingLoginVerifier(ports.clock, (header, from) => verifyApiToken(ports, header, from, listRows));
 
   return async ({ method, headers, from }) => {
-    if (method !== 'GET') return buildJsonResponse(405, { error: 'this route accepts only GET' }, { allow: 'GET' });
+    if (method !== 'GET') return buildErrorResponse(405, 'this route accepts only GET', { allow: 'GET' });
     const login = await getLogin(headers['authorization'] ?? '', from);
-    if (login.kind === 'silent') return buildJsonResponse(503, { error: `the token cannot be verified: ${login.why}` });
+    if (login.kind === 'silent') return buildErrorResponse(503, `the token cannot be verified: ${login.why}`);
     if (login.kind !== 'person') {
       const error =
         login.kind === 'refused'
           ? 'Proxmox VE has rejected the token; it is wrong or has expired, or its user is disabled'
           : 'send a Proxmox VE API token in this header: Authorization: PVEAPIToken=USER@REALM!NAME=SECRET';
-      return buildJsonResponse(401, { error }, { 'www-authenticate': 'PVEAPIToken' });
+      return buildErrorResponse(401, error, { 'www-authenticate': 'PVEAPIToken' });
     }
     if (getClusterVisibility(login.account.permissions) !== 'full')
-      return buildJsonResponse(403, { error: 'both the token and its user need the role PVEAuditor on /, with propagation' });
+      return buildErrorResponse(403, 'both the token and its user need the role PVEAuditor on /, with propagation');
     const data = await getViewData();
     // Bad news has the status 200 too, because dashboards hide the values of any other response.
-    return buildJsonResponse(200, buildDashboardStatus(await readFacts(ports.store, data), data.nowMs));
+    return buildJsonResponse(
+      200,
+      buildDashboardStatus(await readFacts(ports.store, data), login.account.auditableRows ?? new Set(), data.nowMs),
+    );
   };
+}
+
+/** Home Assistant ignores the HTTP status, and would show a missing `needsAttention` as "OK". */
+function buildErrorResponse(status: number, error: string, headers: Readonly<Record<string, string>> = {}): WebUiTextResponse {
+  return buildJsonResponse(status, { error, needsAttention: true }, headers);
 }
 
 async function readFacts(store: StateStore, data: WebUiViewData): Promise<DashboardFacts> {

@@ -1,6 +1,7 @@
-/** Describes the answer of the status route. It is flat, because dashboards map single fields, and it names no machine. */
+/** Describes the answer of the status route. Dashboards map single fields, so it is flat apart from `rows`, which alone names machines. */
 import { z } from 'zod';
 import { runOutcomes } from '../../model/run/outcome.ts';
+import { attentionLevels, coverages, exposureKinds } from '../../model/inventory/machine-summary.ts';
 
 export const dashboardStatusPath = '/api/status';
 
@@ -11,10 +12,28 @@ export type DashboardState = (typeof dashboardStates)[number];
 const count = (description: string) => z.int().nonnegative().optional().describe(description);
 const time = (description: string) => z.string().optional().describe(`${description} The format is ISO 8601, in UTC.`);
 
+const rowSchema = z.object({
+  id: z.string().describe('A stable key, such as `node/pve1` or `guest/101`.'),
+  name: z.string(),
+  level: z.enum(attentionLevels).describe('`broken` and `attention` need a person, and `routine` is pending work that does not.'),
+  label: z.string().describe('Its most serious problem or its state, in words.'),
+  reason: z.string().optional().describe('Why it needs attention, if no open problem says so.'),
+  coverage: z.enum(coverages).describe('`patched` if proxroll installs its updates, or else why it does not.'),
+  pendingUpdates: count('All pending updates, if its data is current.'),
+  securityUpdates: count('The security updates among them.'),
+  unclassifiedUpdates: count('Those whose vendor does not say whether they fix vulnerabilities.'),
+  exposure: z.enum(exposureKinds).optional().describe('Why its oldest missing security fix is not in use.'),
+  exposedSince: time('When that exposure began.'),
+  lastPatchedAt: time('When a run last patched it.'),
+});
+
+export type DashboardRow = Readonly<z.infer<typeof rowSchema>>;
+
 export const dashboardStatusSchema = z
   .object({
     needsAttention: z.boolean().describe('True if a person should run `proxroll status`. Pending updates alone do not set it.'),
     state: z.enum(dashboardStates).describe('The first of these states that applies.'),
+    verdict: z.string().describe('Whether all is well, in one sentence.'),
     openProblems: count('The open problems of the machines that proxroll watches.'),
     failingSchedules: count('The schedules that have been failing to patch.'),
     machines: count('The machines that are selected for patching. The following counts cover only these.'),
@@ -29,6 +48,7 @@ export const dashboardStatusSchema = z
     lastRunOutcome: z.enum(runOutcomes).optional().describe('The outcome of the unfinished run, or else of the latest one.'),
     lastRunAt: time('The time of the last event of that run.'),
     nextRunAt: time('When the timer next starts or continues a run. Starts during a hold, and schedules that cannot start, are left out.'),
+    rows: z.array(rowSchema).optional().describe('Every machine that the token may audit, with the most urgent first.'),
   })
   .meta({ title: `GET ${dashboardStatusPath}`, description: 'A value that is unknown is omitted, and never reported as 0.' });
 

@@ -2,11 +2,13 @@
 import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
-import type { Inventory } from '../../model/inventory/inventory.ts';
+import { getInventoryRowId, type Inventory } from '../../model/inventory/inventory.ts';
 import { assessInventory, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ScheduleSummary } from './schedule-summary.ts';
-import { dashboardStates, statesNeedingAttention, type DashboardState, type DashboardStatus } from './status-schema.ts';
+import { dashboardStates, statesNeedingAttention, type DashboardState, type DashboardStatus, type DashboardRow } from './status-schema.ts';
+import { summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
+import { judgeSite } from '../../report/updates/verdict.ts';
 
 /** A fact is `undefined` if it cannot be read. */
 export interface DashboardFacts {
@@ -17,7 +19,12 @@ export interface DashboardFacts {
   readonly schedules: ScheduleSummary | undefined;
 }
 
-export function buildDashboardStatus({ runs, inventory, problems, schedules }: DashboardFacts, nowMs: number): DashboardStatus {
+/** @param visibleRows - The ids of the rows that the token may see. */
+export function buildDashboardStatus(
+  { runs, inventory, problems, schedules }: DashboardFacts,
+  visibleRows: ReadonlySet<string>,
+  nowMs: number,
+): DashboardStatus {
   const assessment = inventory && assessInventory(inventory, nowMs, problems);
   const totals = assessment?.totals;
   const openProblems = problems && omitRepeatedProblems(problems.filter(isWatched)).length;
@@ -29,10 +36,13 @@ export function buildDashboardStatus({ runs, inventory, problems, schedules }: D
     openProblems === undefined ? 'stale' : openProblems > 0 ? 'problems' : 'ok',
   ];
   const state = dashboardStates.find((candidate) => states.includes(candidate)) ?? 'stale';
+  const timer = schedules?.starts && { ...schedules, starts: schedules.starts };
+  const rows = assessment && summarizeRows(assessment.rows, timer, nowMs);
   const lastRun = runs?.[0];
   return {
     needsAttention: statesNeedingAttention.some((candidate) => candidate === state),
     state,
+    verdict: verdictsByState[state] ?? judgeSite({ ...inventory, rows, problems, timer }, nowMs).headline,
     openProblems,
     failingSchedules: schedules?.failingSchedules,
     machines: totals?.enrolled,
@@ -47,6 +57,31 @@ export function buildDashboardStatus({ runs, inventory, problems, schedules }: D
     lastRunOutcome: lastRun && getRunOutcome(lastRun),
     lastRunAt: formatTime(lastRun?.lastAtMs),
     nextRunAt: formatTime([...(schedules?.startsMs ?? [])].sort((a, b) => a - b)[0]),
+    rows: rows?.map(toDashboardRow).filter(({ id }) => visibleRows.has(id)),
+  };
+}
+
+/** The verdict on the machines does not know of these states. */
+const verdictsByState: Readonly<Partial<Record<DashboardState, string>>> = {
+  paused: 'A run is paused, and waits for you',
+  interrupted: 'A run was interrupted',
+  drained: 'A node is drained for maintenance',
+  stale: 'Some data is missing or out of date',
+  running: 'A run is in progress',
+  waiting: 'A run waits to continue',
+};
+
+function toDashboardRow({ row, counts, summary: { exposure, ...summary } }: SummarizedRow): DashboardRow {
+  return {
+    id: getInventoryRowId(row),
+    name: row.name || row.title,
+    ...summary,
+    pendingUpdates: counts?.pending,
+    securityUpdates: counts?.security,
+    unclassifiedUpdates: counts?.unclassified,
+    exposure: exposure?.kind,
+    exposedSince: formatTime(exposure?.sinceMs),
+    lastPatchedAt: formatTime(row.lastPatchedAtMs),
   };
 }
 

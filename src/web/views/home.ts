@@ -1,4 +1,4 @@
-/** Renders the overview: the run if there is one, and otherwise what is pending and when the next run starts. */
+/** Renders the overview: the run if there is one, and otherwise the verdict above the machines and the next run below them. */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 import { findUnfinishedDisplayedRun, type WebUiViewData } from '../page-data.ts';
 import { checkForUpdatesButton, renderButtons, type WebUiUser } from './buttons.ts';
@@ -32,11 +32,11 @@ export function renderHomeSections(data: WebUiViewData, viewer: WebUiUser, inven
   const buttons = isBusy ? emptyHtml : renderButtons(viewer, { ...checkForUpdatesButton, isPrimary: !inventory.known });
   const cluster = (inventory.known ? inventory.value.cluster : undefined) ?? data.stored.run?.state.cluster;
   const now = markup`${renderInventoryHeading(inventory, data.nowMs, buttons, cluster)}
-    <div>${renderOpenProblems(data)}${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>
-    ${renderInventoryTiles(inventory, data.nowMs)}
+    <div>${renderOpenProblems(data)}${renderStartNotices(data)}${renderRecentRunResult(data)}${renderOutdatedNotice(data, inventory)}</div>`;
+  const outlook = markup`${renderInventoryTiles(inventory, data.nowMs)}
     <div class="panels">${renderNextRunCard(data, viewer)}${inventory.known ? renderSecurityChart(inventory.value.history, data.nowMs) : emptyHtml}</div>
     ${renderScheduleList(data)}`;
-  return { ...emptyHomeSections, now };
+  return { ...emptyHomeSections, now, outlook };
 }
 
 /**

@@ -42,8 +42,8 @@ export function renderRestrictedHomeSections(data: WebUiViewData, viewer: WebUiU
     return { ...emptyHomeSections, now: markup`<h1>The journal of the last run is damaged</h1>${notice}` };
   const state = findUnfinishedDisplayedRun(data.stored)?.state;
   if (state === undefined) {
-    const now = markup`${renderInventoryHeading(inventory, data.nowMs, emptyHtml)}${renderRestrictedOpenProblems(data, viewer.permissions)}${renderStartNotices(data)}${renderInventoryTiles(inventory, data.nowMs)}${notice}`;
-    return { ...emptyHomeSections, now };
+    const now = markup`${renderInventoryHeading(inventory, data.nowMs, emptyHtml)}${renderRestrictedOpenProblems(data, viewer.permissions)}${renderStartNotices(data)}`;
+    return { ...emptyHomeSections, now, outlook: markup`${renderInventoryTiles(inventory, data.nowMs)}${notice}` };
   }
   const isInterrupted = state.phase === 'running' && !isRunActive(state, data);
   const drained = findDrainedNode(state);

@@ -28,7 +28,7 @@ function renderSchedule(schedule: ScheduleFacts, nowMs: number): SafeHtml {
     ${renderLastRun(schedule, nowMs)}
     ${problems.map(
       ({ kind, text, advice }) =>
-        markup`<p class="note warn"><b>${capitalizeSentence(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
+        markup`<p class="${kind === 'left out' ? 'soft' : 'note warn'}"><b>${capitalizeSentence(kind)}:</b> ${renderAdvice(text)}${advice === '' ? emptyHtml : markup`; ${renderAdvice(advice)}`}</p>`,
     )}</li>`;
 }
 

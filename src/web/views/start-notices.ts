@@ -49,7 +49,7 @@ export function renderRequest(data: WebUiViewData): SafeHtml {
   if ((action === 'plan' || action === 'plan-rollback') && request.answeredAtMs === undefined)
     return markup`<p class="note live" data-pending><b>Planning ${action === 'plan' ? 'a run for one machine' : 'a rollback'}&hellip;</b> ${origin}</p>`;
   if (isRunStarting(data))
-    return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The cluster is being checked, and the run will appear on the overview. ${origin}</p>`;
+    return markup`<p class="note live" data-pending><b>Starting the run&hellip;</b> The checks are under way, and the run will appear on the overview. ${origin}</p>`;
   if (action !== 'start' || (data.rootFacts?.lastStart?.atMs ?? -Infinity) >= sinceMs) return emptyHtml;
   return renderNote(
     'bad',

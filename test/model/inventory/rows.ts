@@ -1,5 +1,7 @@
 /** Builds inventory rows for tests. Without overrides, a row describes a node that is up to date at `inventoryNowMs`. */
 import type { Inventory, InventoryRow, PendingUpdate, UpdateReading } from '../../../src/model/inventory/inventory.ts';
+import { summarizeMachine, type SummarizedRow } from '../../../src/model/inventory/machine-summary.ts';
+import type { AssessedRow } from '../../../src/model/inventory/status.ts';
 
 export const inventoryNowMs = Date.parse('2026-03-10T12:00:00Z');
 
@@ -31,4 +33,8 @@ export function buildGuestRow(vmid: number, name: string, overrides: Partial<Inv
 
 export function buildInventory(rows: readonly InventoryRow[], overrides: Partial<Inventory> = {}): Inventory {
   return { refreshedAtMs: inventoryNowMs, rows, history: [], ...overrides };
+}
+
+export function addSummary(assessed: AssessedRow, nowMs = inventoryNowMs): SummarizedRow {
+  return { ...assessed, summary: summarizeMachine(assessed, undefined, nowMs) };
 }

@@ -32,6 +32,7 @@ import type { CliSession } from '../../session.ts';
 import { findBlockingRun, findCurrentRun, readRunToResume } from '../../unfinished-run.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { previewRollback, startRollback } from './page-rollback.ts';
+import { readTimerOutlook } from '../../service/timer-outlook.ts';
 
 /**
  * Handles one action that a user requested in the web UI.
@@ -87,11 +88,11 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'hold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).hold(undefined, { reason: '' });
-      return { said: 'The cluster is on hold: no scheduled run will start until you release the hold' };
+      return { said: 'Patching is on hold: no scheduled run will start until you release the hold' };
     case 'unhold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).unhold(undefined);
-      return { said: 'The hold on the cluster was released' };
+      return { said: 'The hold was released' };
     default:
       return action satisfies never;
   }
@@ -126,6 +127,7 @@ async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData>
     others: [...others],
     ...omitUndefined({
       approved: approval,
+      timer: await readTimerOutlook(actions, atMs),
       schedules: (await actions.readSchedules())?.map((status) => {
         const opensMs = getNextWindowOpeningMs(findSchedule(config, status.name)?.config ?? config, atMs);
         return toScheduleFacts(status, atMs, problems, opensMs > atMs ? opensMs : undefined);

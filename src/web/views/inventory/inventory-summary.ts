@@ -1,15 +1,12 @@
 /** Answers "am I patched?" with a headline and a few totals. */
-import type { Inventory } from '../../../model/inventory/inventory.ts';
+import { getInventoryRowId, type Inventory } from '../../../model/inventory/inventory.ts';
 import {
   assessInventory,
-  isOnlyUntracked,
-  isProblemOfRow,
   isWatched,
-  needsAttention,
-  updateStatusLabels,
   type AssessedRow,
   type InventoryAssessment,
-  type UpdateStatus,
+  sumRows,
+  type InventoryTotals,
 } from '../../../model/inventory/status.ts';
 import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import { pluralize } from '../../../model/text/format.ts';
@@ -17,10 +14,25 @@ import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts
 import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import { buildTableUrl } from '../../table-selection.ts';
 import { formatAge, formatRoughDuration, renderHeading, renderNote, renderTiles, type Tile, type Tone } from '../components.ts';
-import { omitRepeatedProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
-import { getProblemTone } from './open-problems.ts';
+import { omitRepeatedProblems } from '../../../model/records/open-problems.ts';
+import {
+  compareUrgency,
+  isLeftAlone,
+  summarizeMachine,
+  type AttentionLevel,
+  type SummarizedRow,
+} from '../../../model/inventory/machine-summary.ts';
+import type { TimerOutlook } from '../../../model/schedules/timer-outlook.ts';
+import { judgeSite, type SiteVerdict } from '../../../report/updates/verdict.ts';
+import type { AccountPermissions } from '../../auth/permissions.ts';
+import { restrictInventory, restrictProblems } from '../../auth/visible-inventory.ts';
+import type { WebUiStoredData } from '../../page-data.ts';
 
 export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 'rows'> {
+  readonly rows: readonly SummarizedRow[];
+  readonly verdict: SiteVerdict;
+  /** They leave out the machines that proxroll leaves alone, such as stopped guests. */
+  readonly totals: InventoryTotals;
   /** True if the account may see only part of the cluster, so rows and details have been removed. */
   readonly isRestricted: boolean;
   /** True while a node is drained, because no run patches a node until it is back in service. */
@@ -29,87 +41,82 @@ export interface AssessedInventory extends InventoryAssessment, Omit<Inventory, 
 
 export type DisplayedInventory = QueryResult<AssessedInventory>;
 
-export function toDisplayedInventory(
-  inventory: QueryResult<Inventory>,
-  problems: readonly MachineProblem[],
-  nowMs: number,
-  isRestricted: boolean,
-  areRunsSuspended = false,
-): DisplayedInventory {
-  return mapQueryResult(inventory, (value) => ({ ...value, ...assessInventory(value, nowMs, problems), isRestricted, areRunsSuspended }));
+interface InventoryViewOptions {
+  readonly timer?: TimerOutlook | undefined;
+  /** The permissions of an account that may see only part of the cluster. */
+  readonly restrictedTo?: AccountPermissions;
+  readonly areRunsSuspended?: boolean;
 }
 
-const tonesByStatus: Readonly<Record<UpdateStatus, Tone>> = {
-  'needs-repair': 'bad',
-  'got-worse': 'bad',
-  'out-of-support': 'bad',
-  'security-updates': 'bad',
+export function toDisplayedInventory(
+  stored: Pick<WebUiStoredData, 'inventory' | 'problems'>,
+  nowMs: number,
+  { timer, restrictedTo, areRunsSuspended = false }: InventoryViewOptions = {},
+): DisplayedInventory {
+  const isRestricted = restrictedTo !== undefined;
+  const open = stored.problems.known ? stored.problems.value : [];
+  const problems = isRestricted ? restrictProblems(open, stored.inventory, restrictedTo) : open;
+  // A summary hides nothing, but is derived from package names, which a restricted row lacks.
+  const originals = new Map((stored.inventory.known ? stored.inventory.value.rows : []).map((row) => [getInventoryRowId(row), row]));
+  const summarize = (assessed: AssessedRow): SummarizedRow => ({
+    ...assessed,
+    summary: summarizeMachine({ ...assessed, row: originals.get(getInventoryRowId(assessed.row)) ?? assessed.row }, timer, nowMs),
+  });
+  return mapQueryResult(isRestricted ? restrictInventory(stored.inventory, restrictedTo) : stored.inventory, (inventory) => {
+    const assessment = assessInventory(inventory, nowMs, problems);
+    const rows = assessment.rows.map(summarize).sort(compareUrgency);
+    const totals = sumRows(rows, (row) => !isLeftAlone(row));
+    const verdict = judgeSite({ ...inventory, rows, problems: stored.problems.known ? problems : undefined, timer, isRestricted }, nowMs);
+    return { ...inventory, ...assessment, rows, totals, verdict, isRestricted, areRunsSuspended };
+  });
+}
+
+const tonesByLevel: Readonly<Record<AttentionLevel, Tone>> = {
+  broken: 'bad',
+  attention: 'warn',
   unknown: 'warn',
-  stale: 'warn',
-  'rejected-version': 'warn',
-  'restart-needed': 'warn',
-  'kernel-pinned': 'warn',
-  updates: 'live',
-  drained: 'warn',
-  skipped: 'neutral',
-  'open-problem': 'warn',
-  'up-to-date': 'good',
-  'not-enrolled': 'neutral',
+  routine: 'live',
+  ok: 'good',
+  unchecked: 'neutral',
 };
 
-export function getRowTone({ status, problems: [problem] = [] }: AssessedRow): Tone {
-  return problem === undefined ? tonesByStatus[status] : getProblemTone(problem);
+const verdictLabels: Readonly<Record<SiteVerdict['level'], string>> = {
+  broken: 'action needed',
+  attention: 'action needed',
+  unknown: 'unknown',
+  routine: 'no problems',
+  ok: 'all is well',
+};
+
+export function getRowTone({ summary }: SummarizedRow): Tone {
+  return tonesByLevel[summary.level];
 }
 
 /** @param cluster - The name of the cluster, if it is known and the account may see it. */
 export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: number, buttons: SafeHtml, cluster?: string): SafeHtml {
-  const prefix = cluster === undefined ? '' : `${cluster}: `;
   if (!inventory.known) {
     const subtitle = capitalizeSentence(inventory.why);
     return renderHeading({
       tone: 'warn',
       status: 'unknown',
-      context: '',
-      title: `${prefix}The update status is unknown`,
+      context: cluster ?? '',
+      title: 'The update status is unknown',
       subtitle,
       buttons,
     });
   }
-  const { status, refreshedAtMs, guestListError } = inventory.value;
+  const { verdict, refreshedAtMs, guestListError } = inventory.value;
+  const { level, headline, nextRun, unchecked } = verdict;
   const problems = omitRepeatedProblems(inventory.value.problems);
-  const tone = isIncompleteByDesign(inventory.value) ? 'neutral' : tonesByStatus[status];
   const heading = renderHeading({
-    tone: problems.length === 0 || tone === 'bad' ? tone : 'warn',
-    status: problems.length === 0 ? formatWorstStatus(inventory.value) : pluralize(problems.length, 'open problem'),
-    context: `Checked ${formatAge(refreshedAtMs, nowMs)}`,
-    title: `${prefix}${formatHeadline(inventory.value)}`,
+    tone: tonesByLevel[level],
+    status: problems.some(isWatched) ? pluralize(problems.length, 'open problem') : verdictLabels[level],
+    context: `${cluster === undefined ? 'Checked' : `${cluster}, checked`} ${formatAge(refreshedAtMs, nowMs)}`,
+    title: headline,
+    explanation: markup`<p class="soft">${nextRun === undefined ? emptyHtml : markup`<a href="#outlook">${nextRun}.</a> `}${unchecked === undefined ? '' : `${unchecked}.`}</p>`,
     buttons,
   });
   return markup`${heading}${guestListError === undefined ? emptyHtml : renderNote('warn', 'The guests could not be listed, so some may be missing', guestListError)}`;
-}
-
-function isIncompleteByDesign({ rows: [worst], guestListError }: AssessedInventory): boolean {
-  return worst !== undefined && isOnlyUntracked(worst) && guestListError === undefined;
-}
-
-/** Says how many machines have the worst status, so that the status of one container does not read as that of the cluster. */
-function formatWorstStatus({ status, rows, totals }: AssessedInventory): string {
-  const count = rows.filter((assessed) => assessed.row.enrolled && assessed.status === status).length;
-  return `${updateStatusLabels[status]}${count === 0 || count === totals.enrolled ? '' : `: ${pluralize(count, 'machine')}`}`;
-}
-
-function formatHeadline({ status, rows, problems, totals: { enrolled, notEnrolled }, isRestricted }: AssessedInventory): string {
-  const noun = notEnrolled === 0 ? 'machine' : 'enrolled machine';
-  const scope = isRestricted ? ' that you can see' : '';
-  const affected = rows.filter((assessed) => assessed.row.enrolled && needsAttention(assessed) && !isOnlyUntracked(assessed)).length;
-  const others = problems.filter((problem) => isWatched(problem) && !rows.some(({ row }) => row.enrolled && isProblemOfRow(problem, row)));
-  const total = affected + new Set(others.map(({ machine }) => machine)).size;
-  if (total > affected) return `${pluralize(total, 'machine')}${scope} ${total === 1 ? 'needs' : 'need'} attention`;
-  if (enrolled === 0) return `No machine${scope} is enrolled for patching`;
-  if (status === 'up-to-date')
-    return enrolled === 1 ? `The only ${noun}${scope} is up to date` : `All ${enrolled} ${noun}s${scope} are up to date`;
-  if (affected === 0) return 'The update status is incomplete';
-  return `${affected} of ${pluralize(enrolled, noun)}${scope} ${affected === 1 ? 'needs' : 'need'} attention`;
 }
 
 export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: number): SafeHtml {
@@ -118,7 +125,7 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
   const { security, pending, unclassified, securitySinceMs } = totals.updates;
   const hasCounts = ({ counts }: AssessedRow) => counts !== undefined;
   const hasRestartState = (assessed: AssessedRow) => hasCounts(assessed) && assessed.needsRestart !== undefined;
-  const withUpdates = rows.filter(({ row, lastKnownCounts }) => row.enrolled && (lastKnownCounts?.pending ?? 0) > 0).length;
+  const withUpdates = rows.filter(({ row, lastKnownCounts }) => !isLeftAlone(row) && (lastKnownCounts?.pending ?? 0) > 0).length;
   const securityDetails = [
     ...(securitySinceMs === undefined ? [] : [`oldest: ${formatRoughDuration(nowMs - securitySinceMs)}`]),
     ...(unclassified === 0 ? [] : [`${unclassified} more may be security updates (the vendor does not say)`]),
@@ -129,7 +136,6 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
     {
       label: 'Security updates',
       ...describeTotal(inventory.value, security, hasCounts, securityDetails),
-      tone: security > 0 ? 'bad' : undefined,
       href: buildTableUrl({ show: 'security' }),
     },
     {
@@ -140,7 +146,6 @@ export function renderInventoryTiles(inventory: DisplayedInventory, nowMs: numbe
     {
       label: 'Restart needed',
       ...describeTotal(inventory.value, totals.needRestart, hasRestartState, restartDetails),
-      tone: totals.needRestart > 0 ? 'warn' : undefined,
       href: buildTableUrl({ show: 'restart' }),
     },
     {
@@ -170,7 +175,7 @@ function describeTotal(
   isKnown: (assessed: AssessedRow) => boolean,
   details: readonly string[],
 ): Pick<Tile, 'value' | 'detail'> {
-  const known = rows.filter((assessed) => assessed.row.enrolled && isKnown(assessed)).length;
+  const known = rows.filter((assessed) => !isLeftAlone(assessed.row) && isKnown(assessed)).length;
   const unknown = totals.enrolled - known;
   const gaps = [...(unknown === 0 ? [] : [`${unknown} unknown`]), ...(guestListError === undefined ? [] : ['others may be missing'])];
   if (gaps.length === 0) return { value: String(total), detail: details.join('; ') };

@@ -1,7 +1,6 @@
 /** Renders the table of all nodes, guests and machines. Sorting and filtering use links, so they also work without JavaScript. */
 import { formatScheduleNames } from '../../../model/schedules/schedule-status.ts';
 import { isUnscheduled } from '../../../model/inventory/inventory.ts';
-import type { AssessedRow } from '../../../model/inventory/status.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import {
   buildTableUrl,
@@ -19,8 +18,8 @@ import { renderMachineLink } from './machine-link.ts';
 import { renderFilters, renderPager, renderSearchForm } from '../table-controls.ts';
 import { getRowTone, type AssessedInventory, type DisplayedInventory } from './inventory-summary.ts';
 import { formatKernelPinAge } from '../../../model/kernels/kernel-pin.ts';
-import { listStatusLabels } from '../../../report/updates/overview.ts';
-import { isNoteReported } from '../../../report/status/repeated-problems.ts';
+import { isSkipReported } from '../../../report/status/repeated-problems.ts';
+import { exposureLabels, isLeftAlone, listStatusLabels, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
 
 /** The table shows ages, so an open page fetches it again this often even if the inventory has not changed. */
 const maxTableAgeMs = 5 * 60_000;
@@ -54,7 +53,7 @@ const columns: readonly (readonly [TableColumn, string, TableSelection['order']]
 /** Returns a text that changes whenever an open page should fetch the table again. */
 export function getInventoryTableVersion(inventory: DisplayedInventory, nowMs: number): string {
   return inventory.known
-    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${inventory.value.problems.length}-${Math.floor(nowMs / maxTableAgeMs)}`
+    ? `${inventory.value.refreshedAtMs}-${inventory.value.areRunsSuspended}-${inventory.value.problems.length}-${inventory.value.rows.filter(tableFilters.attention).length}-${Math.floor(nowMs / maxTableAgeMs)}`
     : 'none';
 }
 
@@ -84,7 +83,7 @@ function renderContent(inventory: AssessedInventory, selection: TableSelection, 
 
 const cvesHiddenNotice = markup`<p class="note neutral" role="status">A search for a CVE requires Sys.Audit on every node and VM.Audit on every guest.</p>`;
 
-function listFilters(rows: readonly AssessedRow[], selection: TableSelection): Parameters<typeof renderFilters>[0] {
+function listFilters(rows: readonly SummarizedRow[], selection: TableSelection): Parameters<typeof renderFilters>[0] {
   return filterLabels.map(([show, label]) => ({
     label,
     count: rows.filter(tableFilters[show]).length,
@@ -95,7 +94,7 @@ function listFilters(rows: readonly AssessedRow[], selection: TableSelection): P
 
 function formatPagerRemark({ totals: { enrolled, notEnrolled } }: AssessedInventory, { q, show }: TableSelection): string {
   if (/\bcve-/i.test(q)) return '. Enter a whole CVE id to see the state of its fix.';
-  return q === '' && show === 'all' && notEnrolled > 0 ? `, ${enrolled} of them enrolled` : '';
+  return q === '' && show === 'all' && notEnrolled > 0 ? `, ${enrolled} of them patched by proxroll` : '';
 }
 
 function renderColumnHeader([sort, label, firstOrder]: (typeof columns)[number], selection: TableSelection): SafeHtml {
@@ -107,30 +106,30 @@ function renderColumnHeader([sort, label, firstOrder]: (typeof columns)[number],
 
 const notApplicable = markup`<span class="soft">&ndash;</span>`;
 
-function renderRow(assessed: AssessedRow, { areRunsSuspended }: AssessedInventory, nowMs: number): SafeHtml {
-  const { row, needsRestart, dataAsOfMs, kernelPin } = assessed;
-  const [label, detail] = listStatusLabels(assessed);
-  const unknown = row.enrolled ? markup`<span class="soft">unknown</span>` : notApplicable;
+function renderRow(assessed: SummarizedRow, { areRunsSuspended }: AssessedInventory, nowMs: number): SafeHtml {
+  const { row, needsRestart, dataAsOfMs, kernelPin, summary } = assessed;
+  const [label, detail = summary.reason] = listStatusLabels(assessed);
+  const unknown = isLeftAlone(row) ? notApplicable : markup`<span class="soft">unknown</span>`;
   const renderAge = (atMs: number | undefined) => (atMs === undefined ? notApplicable : formatAge(atMs, nowMs));
   const cells = [
     markup`${renderBadge(getRowTone(assessed), label)}${renderSmall(detail)}${renderSmall(kernelPin?.age ? `pinned ${formatKernelPinAge(kernelPin.age)}` : '')}`,
     renderRelease(assessed, nowMs) ?? unknown,
     renderUpdateCount(assessed, unknown),
     renderSecurityCount(assessed, unknown, nowMs),
-    needsRestart === undefined ? unknown : needsRestart ? markup`<b class="warn">needed</b>` : markup`<span class="soft">no</span>`,
+    needsRestart === undefined ? unknown : needsRestart ? markup`<b>needed</b>` : markup`<span class="soft">no</span>`,
     renderAge(row.lastPatchedAtMs),
     renderAge(dataAsOfMs),
     renderNextRunCell(assessed, areRunsSuspended),
   ];
-  return markup`<tr><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
+  return markup`<tr${summary.level === 'unchecked' ? markup` class="soft"` : emptyHtml}><th scope="row">${renderMachineLink(row)}</th>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>`;
 }
 
-function renderNextRunCell({ row, problems = [] }: AssessedRow, areRunsSuspended: boolean): SafeHtml | string {
-  const { enrolled, skipReason, drainedSinceMs, reading, schedules } = row;
-  if (!enrolled) return notApplicable;
+function renderNextRunCell({ row, problems = [] }: SummarizedRow, areRunsSuspended: boolean): SafeHtml | string {
+  const { skipReason, drainedSinceMs, reading, schedules } = row;
+  if (isLeftAlone(row)) return notApplicable;
   if (drainedSinceMs !== undefined) return markup`<b class="warn">suspended</b> ${renderSmall('the node is drained')}`;
   if (skipReason !== undefined)
-    return markup`<b class="warn">skipped</b> ${renderSmall(isNoteReported(problems, row.title, skipReason.why) ? '' : skipReason.why)}`;
+    return markup`<b class="warn">skipped</b> ${renderSmall(isSkipReported(problems, row.title) ? '' : skipReason.why)}`;
   if (isUnscheduled(row)) return markup`not included ${renderSmall('no schedule patches it')}`;
   if (areRunsSuspended && row.kind === 'node') return markup`suspended ${renderSmall('until the drain ends')}`;
   const notes = [
@@ -143,27 +142,25 @@ function renderNextRunCell({ row, problems = [] }: AssessedRow, areRunsSuspended
 /** The table mentions a release's end of support only if the date is at most this far away. The machine's details always show the date. */
 const supportNoticeMs = 180 * 24 * 3_600_000;
 
-function renderRelease({ row: { release }, isOutOfSupport }: AssessedRow, nowMs: number): SafeHtml | undefined {
+function renderRelease({ row: { release }, isOutOfSupport }: SummarizedRow, nowMs: number): SafeHtml | undefined {
   if (release === undefined) return undefined;
   const { name, supportEndsOn } = release;
   if (supportEndsOn === undefined || Date.parse(supportEndsOn) - nowMs > supportNoticeMs) return markup`${name}`;
   return markup`${name} <small class="${isOutOfSupport ? 'bad' : 'warn'}">support ${isOutOfSupport ? 'ended' : 'ends'} ${supportEndsOn}${release.mayHaveEndedEarlier === true ? ' or earlier' : ''}</small>`;
 }
 
-function renderUpdateCount({ row, counts, lastKnownCounts }: AssessedRow, unknown: SafeHtml): SafeHtml {
+function renderUpdateCount({ row, counts, lastKnownCounts }: SummarizedRow, unknown: SafeHtml): SafeHtml {
   if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.pending)}`;
   const held = row.reading?.heldPackages.length ?? 0;
   return markup`${counts.pending} ${renderSmall(held === 0 ? '' : `${held} held`)}`;
 }
 
-function renderSecurityCount({ counts, lastKnownCounts }: AssessedRow, unknown: SafeHtml, nowMs: number): SafeHtml {
-  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.security)}`;
-  const { security, securitySinceMs, unclassified } = counts;
-  const count =
-    securitySinceMs === undefined
-      ? markup`${security}`
-      : markup`<b class="bad">${security}</b> <span class="soft">for ${formatRoughDuration(nowMs - securitySinceMs)}</span>`;
-  return markup`${count} ${renderSmall(unclassified === 0 ? '' : `${unclassified} unclassified`)}`;
+function renderSecurityCount({ counts, lastKnownCounts, summary }: SummarizedRow, unknown: SafeHtml, nowMs: number): SafeHtml {
+  const { exposure } = summary;
+  const age = renderSmall(exposure && `${exposureLabels[exposure.kind]} for ${formatRoughDuration(nowMs - exposure.sinceMs)}`);
+  if (counts === undefined) return markup`${unknown} ${renderLastKnownCount(lastKnownCounts?.security)}${age}`;
+  const { security, unclassified } = counts;
+  return markup`${security === 0 ? '0' : markup`<b>${security}</b>`} ${age}${renderSmall(unclassified === 0 ? '' : `${unclassified} unclassified`)}`;
 }
 
 function renderLastKnownCount(count = 0): SafeHtml {

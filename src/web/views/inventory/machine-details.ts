@@ -11,15 +11,18 @@ import { formatAge, formatRoughDuration, renderBadge, renderHeading, renderNote,
 import { getRowTone } from './inventory-summary.ts';
 import { describeMachineKind } from './machine-link.ts';
 import { renderCves, renderLeftOutReason, renderPackageTable, renderUpdateClass, renderVersionChange } from '../package-table.ts';
-import { formatDrainNote, listStatusLabels } from '../../../report/updates/overview.ts';
+import { formatDrainNote } from '../../../report/updates/overview.ts';
 import { describeKernelPin, formatUnpinAdvice } from '../../../model/kernels/kernel-pin.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { renderProblemCards } from './open-problems.ts';
 import { isWorsening } from '../../../model/records/machine-record.ts';
 import { joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { isLeftAlone, listStatusLabels, type SummarizedRow } from '../../../model/inventory/machine-summary.ts';
+import { listExposures } from '../../../model/inventory/exposure.ts';
+import { describeExposure } from '../../../model/inventory/exposure-text.ts';
 
 export function renderMachineDetails(
-  assessed: AssessedRow,
+  assessed: SummarizedRow,
   isRestricted: boolean,
   nowMs: number,
   areRunsSuspended = false,
@@ -32,7 +35,7 @@ export function renderMachineDetails(
   return markup`<article>
     ${renderHeading({ tone: getRowTone(assessed), status: listStatusLabels(assessed).join('; '), context: describeMachineKind(row), title: row.name || row.title })}
     ${renderProblemCards(problems, nowMs)}
-    ${whyUnknown === undefined ? emptyHtml : renderNote(row.enrolled && isCommandOnly !== true ? 'warn' : 'neutral', 'No current data', whyUnknown)}
+    ${whyUnknown === undefined ? emptyHtml : renderNote(!isLeftAlone(row) && isCommandOnly !== true ? 'warn' : 'neutral', 'No current data', whyUnknown)}
     ${problems.some(({ kind }) => isWorsening(kind)) ? emptyHtml : renderWorsening(row, isRestricted)}
     <dl class="facts card">${facts}</dl>${actions}
     ${
@@ -80,6 +83,9 @@ function listFacts(
         ? 'unknown'
         : `${counts.pending} pending: ${counts.security} security${counts.unclassified === 0 ? '' : `, ${counts.unclassified} not classified by the vendor`}`,
     ],
+    ...(isRestricted ? [] : listExposures(row, nowMs)).map(
+      (exposure) => ['Exposed', `for ${formatRoughDuration(nowMs - exposure.sinceMs)}: ${describeExposure(exposure)}`] as const,
+    ),
     ...listPackages('Kept back', reading?.keptBack),
     ...listPackages('On hold', reading?.heldPackages),
     ...listPackages('Rejected, but still in use', reading?.rejectedVersions),

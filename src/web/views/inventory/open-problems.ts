@@ -1,36 +1,52 @@
 /** Renders the open problems of the machines. */
 import { omitRepeatedProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
-import { renderAdviceParts } from '../../../report/html/advice.ts';
+import { renderAdvice, renderAdviceAsSentence } from '../../../report/html/advice.ts';
 import { emptyHtml, markup, type SafeHtml } from '../../../report/html/markup.ts';
-import { findNewEvidence, formatProblemCause, formatProblemTitle, splitProblemAdvice } from '../../../report/status/open-problems.ts';
 import type { AccountPermissions } from '../../auth/permissions.ts';
 import { restrictProblems } from '../../auth/visible-inventory.ts';
 import type { WebUiViewData } from '../../page-data.ts';
 import { renderNote, type Tone } from '../components.ts';
+import { describeProblem } from '../../../report/status/problem-text.ts';
+import { formatPastTime } from '../../../report/status/past-times.ts';
+import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
 
-export function getProblemTone({ kind, isUnwatched }: MachineProblem): Tone {
+/** The overview folds further problems away, so that the machines stay on the first screen. */
+const maxListedProblems = 4;
+
+function getProblemTone({ kind, isUnwatched }: MachineProblem): Tone {
   return (kind === 'damage' || kind === 'worse') && isUnwatched !== true ? 'bad' : 'warn';
 }
 
 export function renderOpenProblems({ stored: { problems }, nowMs }: WebUiViewData): SafeHtml {
-  return problems.known ? renderProblemCards(problems.value, nowMs) : renderNote('warn', 'The open problems cannot be read', problems.why);
+  return problems.known ? renderProblemList(problems.value, nowMs) : renderNote('warn', 'The open problems cannot be read', problems.why);
 }
 
 export function renderRestrictedOpenProblems({ stored, nowMs }: WebUiViewData, permissions: AccountPermissions): SafeHtml {
   if (!stored.problems.known) return renderNote('warn', 'The open problems cannot be read');
-  return renderProblemCards(restrictProblems(stored.problems.value, stored.inventory, permissions), nowMs);
+  return renderProblemList(restrictProblems(stored.problems.value, stored.inventory, permissions), nowMs);
 }
 
+function renderProblemList(problems: readonly MachineProblem[], nowMs: number): SafeHtml {
+  const cards = omitRepeatedProblems(problems).map((problem, _index, all) => renderCard(problem, nowMs, all.length === 1));
+  if (cards.length <= maxListedProblems) return markup`${cards}`;
+  const rest = cards.slice(maxListedProblems - 1);
+  return markup`${cards.slice(0, -rest.length)}<details class="fold"><summary>${rest.length} more problems</summary>${rest}</details>`;
+}
+
+/** Renders the problems on a machine's own page, where each also has its full report. */
 export function renderProblemCards(problems: readonly MachineProblem[], nowMs: number): SafeHtml {
-  return markup`${omitRepeatedProblems(problems).map((problem) => renderCard(problem, nowMs))}`;
+  return markup`${omitRepeatedProblems(problems).map((problem) => renderCard(problem, nowMs, true, renderFullReport(problem)))}`;
 }
 
-function renderCard(problem: MachineProblem, nowMs: number): SafeHtml {
-  const { first, rest } = splitProblemAdvice(problem);
-  const evidence = findNewEvidence(problem);
-  return markup`<div class="note ${getProblemTone(problem)}"><b>${formatProblemTitle(problem, nowMs)}</b>
-    <p>${formatProblemCause(problem)}</p>
-    ${evidence === undefined ? emptyHtml : markup`<p>Now: ${evidence}</p>`}
-    ${first.length === 0 ? emptyHtml : markup`<p>Next: ${renderAdviceParts(first)}</p>`}
-    ${rest.length === 0 ? emptyHtml : markup`<details class="fold"><summary>More steps</summary><p>${renderAdviceParts(rest)}</p></details>`}</div>`;
+function renderCard(problem: MachineProblem, nowMs: number, isOpen: boolean, more = emptyHtml): SafeHtml {
+  const { headline, details, advice } = describeProblem(problem, nowMs);
+  return markup`<details class="note problem ${getProblemTone(problem)}"${isOpen ? markup` open` : emptyHtml}><summary>${headline}</summary>
+    <p>${details.join(' ')}</p><p>${renderAdvice(formatAdviceLine(advice))}</p>
+    <small>${problem.machine}, since ${formatPastTime(problem.sinceMs, nowMs)}</small>${more}</details>`;
+}
+
+function renderFullReport({ summary, evidence, steps }: MachineProblem): SafeHtml {
+  if (steps.length === 0) return emptyHtml;
+  return markup`<details class="fold"><summary>All details and steps</summary><p>${summary}</p>
+    ${evidence === undefined ? emptyHtml : markup`<p>The last check found: ${evidence}</p>`}<p>${renderAdviceAsSentence(formatAdviceLine(steps))}</p></details>`;
 }

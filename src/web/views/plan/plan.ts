@@ -46,7 +46,7 @@ export function renderPlanView(data: WebUiViewData, viewer: WebUiUser, baseline?
   const run = findUnfinishedDisplayedRun(stored);
   if (run !== undefined && (schedule === undefined || schedule === run.state.schedule?.name)) {
     const { plan } = run.state;
-    return markup`<h1>${plan === undefined ? 'The run is checking the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
+    return markup`<h1>${plan === undefined ? 'The run is checking the machines' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
       <p>This is the plan of the current run. <a href="/">View the run</a></p>${listAuditLines(getRunAudit(run.state)).map((line) => markup`<p class="soft">${capitalizeSentence(line)}</p>`)}
       ${plan === undefined ? emptyHtml : markup`${renderTurns(plan, run.earlierRuns)}${renderPlannedPackages(plan)}`}`;
   }
@@ -184,7 +184,7 @@ function renderRehearsalForm({ rehearsal: last }: WebUiViewData, { nodePlans }: 
   if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return emptyHtml;
   const options = nodes.map((node) => markup`<option${node === last?.node ? markup` selected` : emptyHtml}>${node}</option>`);
   return markup`<h2>What if a node does not come back?</h2>
-    <p class="soft">Rehearse it on a simulated copy of this cluster. The real cluster is not touched.</p>
+    <p class="soft">Rehearse it on a simulated copy. No real machine is touched.</p>
     ${renderActionForm(viewer, 'what-if', 'Rehearse', markup`<label>Node <select name="node">${options}</select></label>`)}
     ${last === undefined ? emptyHtml : renderRehearsalResult(last)}`;
 }

@@ -16,6 +16,8 @@ import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
 
 /** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
+/** A plain success stays only for whoever has watched the run, because the verdict says the rest. */
+const successProminentForMs = 3_600_000;
 const maxListedFollowUps = 10;
 
 export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtml {
@@ -46,7 +48,12 @@ export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
 function isProminent(state: RunState, stored: WebUiStoredData, nowMs: number): boolean {
   const { isReported, followUps } = summarizeRun(state, stored);
   if (isReported && followUps.length === 0) return false;
-  return nowMs - state.lastAtMs < prominentForMs || state.temporaryChanges.length > 0 || hasRunFailures(state);
+  const isSuccess = getRunOutcome(state) === 'finished' && followUps.length === 0;
+  return (
+    nowMs - state.lastAtMs < (isSuccess ? successProminentForMs : prominentForMs) ||
+    state.temporaryChanges.length > 0 ||
+    hasRunFailures(state)
+  );
 }
 
 function summarizeRun(state: RunState, { cache, problems }: WebUiStoredData) {

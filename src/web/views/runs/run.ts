@@ -52,6 +52,7 @@ export function renderRunSections(run: DisplayedRun, data: WebUiViewData, viewer
     cluster: cache('cluster', `${isLive} ${isBack}`, () => renderClusterMap(map, state, rows, isLive)),
     machines: cache('machines', '', () => renderMachineList(state, rows)),
     events: cache('events', '', () => renderEvents(run)),
+    outlook: emptyHtml,
   };
 }
 
@@ -205,7 +206,7 @@ function describeOrigin({ cluster, beganAtMs, by, reason, schedule }: RunState):
 }
 
 function formatProgress({ state, rows }: DisplayedRun): string {
-  if (state.plan === undefined || rows.length === 0) return 'Checking the cluster';
+  if (state.plan === undefined || rows.length === 0) return 'Checking the machines';
   if (state.manualNode !== undefined)
     return state.drainedAtMs === undefined ? `Draining ${state.manualNode}` : `Returning ${state.manualNode} to service`;
   return `${rows.filter(({ status }) => status === 'done').length} of ${pluralize(rows.length, chooseNodeOrMachineLabel(rows))} done`;

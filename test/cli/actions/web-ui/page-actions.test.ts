@@ -243,7 +243,7 @@ test('sets and releases a hold as the user, lists it with node holds, and keeps 
   const answer = await service.wishes({ wish: 'facts' });
   assert.match('facts' in answer ? answer.facts.holds.join('\n') : '', /cluster.*by anna@pam[^]*pve2.*new disk/);
   assert.equal('facts' in answer && answer.facts.isClusterOnHold, true);
-  assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold on the cluster was released' });
+  assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold was released' });
   const withNodeHold = await service.wishes({ wish: 'facts' });
   assert.equal('facts' in withNodeHold && withNodeHold.facts.isClusterOnHold, false);
   service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
