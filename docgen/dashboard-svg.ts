@@ -81,23 +81,28 @@ function renderStat(panel: GrafanaPanel, [first]: PanelQueryResults): string {
 }
 
 function renderTable(panel: GrafanaPanel, answers: PanelQueryResults): string {
-  const nodes = [...new Set(answers.map(({ metric }) => metric['node'] ?? ''))].sort();
-  const [width] = getPanelSize(panel);
-  const columns = panel.targets.map((_, at) => {
-    const name = `Value #${String.fromCharCode(65 + at)}`;
-    const properties = panel.fieldConfig.overrides.find(({ matcher }) => matcher.options === name)?.properties ?? [];
-    return Object.fromEntries(properties.map(({ id, value }) => [id, value]));
-  });
+  const { overrides } = panel.fieldConfig;
+  const [width, height] = getPanelSize(panel);
+  const all = overrides.map(({ matcher, properties }): Readonly<Record<string, unknown>> => ({
+    field: matcher.options,
+    ...Object.fromEntries(properties.map(({ id, value }) => [id, value])),
+  }));
+  const isValue = ({ field }: (typeof all)[number]): boolean => String(field).startsWith('Value #');
+  const [key = {}, ...columns] = [...all.filter((column) => !isValue(column)), ...all.filter(isValue)];
+  const getName = ({ metric }: PanelQueryResults[number]): string => metric[String(key['field'])] ?? '';
+  // The rows of the last query come first, and Grafana would scroll to those that do not fit.
+  const ordered = [...answers].sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || getName(a).localeCompare(getName(b)));
+  const names = [...new Set(ordered.map(getName))].slice(0, Math.floor((height - 56) / 26));
   const step = width / (columns.length + 1);
   const cell = (column: number, row: number, text: string, style = ''): string =>
     `<text x="${10 + column * step}" y="${48 + row * 26}" ${style}>${escapeXml(text)}</text>`;
-  const titles = ['Node', ...columns.map(({ displayName }) => String(displayName))].map((title, at) =>
-    cell(at, 0, title, 'fill="#59636e"'),
-  );
-  const body = nodes.flatMap((node, row) => [
-    cell(0, row + 1, node),
+  const titles = [key, ...columns].map(({ displayName }, at) => cell(at, 0, String(displayName), 'fill="#59636e"'));
+  const body = names.flatMap((name, row) => [
+    cell(0, row + 1, name),
     ...columns.map((column, at) => {
-      const found = answers.find(({ metric, target }) => target === at && metric['node'] === node)?.value?.[1];
+      const own = answers.filter((answer) => getName(answer) === name);
+      if (!isValue(column)) return cell(at + 1, row + 1, own[0]?.metric[String(column['field'])] ?? '');
+      const found = own.find(({ target = 0 }) => column['field'] === `Value #${String.fromCharCode(65 + target)}`)?.value?.[1];
       if (found === undefined) return '';
       const [mapping] = (column['mappings'] ?? []) as readonly { readonly options: Readonly<Record<string, { readonly text: string }>> }[];
       const text = mapping?.options[found]?.text ?? formatValue(Number(found), column['unit'] as string | undefined);

@@ -78,6 +78,7 @@ const everyMetric: Required<ClusterMetrics> = {
   ],
   nodes: [node],
   machines: [machine],
+  rows: [{ stage: 'guests', machine: 'ct 100 (web)', coverage: 'patched', exposures: [{ kind: 'pending', sinceMs: 1 }] }],
   updates: [
     { stage: 'guests', ...assessInventoryRow(buildGuestRow(100, 'web', { reading }), inventoryNowMs) },
     {
@@ -125,12 +126,14 @@ ${rows.join('\n')}
 | \`ProxrollRebootPending\` | a node's reboot has been due for 7 days |
 | \`ProxrollRebootUnplanned\` | a machine has needed a restart for a day, and no coming run will do it |
 | \`ProxrollSecurityPending\`, \`ProxrollMachineSecurityPending\` | security updates have been waiting for 7 days, on a node or on another machine |
+| \`ProxrollFixOverdue\` | proxroll reports a security fix as overdue, whatever the cause |
+| \`ProxrollFixHeldBack\` | a package hold, a rejection, a pin or a setting has kept a security fix out of use for 30 days |
 | \`ProxrollUpdateCommandPending\` | an [\`update\` command](applications.md#write-your-own-command) declined, failed or was not run 8 days ago, and has not succeeded since |
 | \`ProxrollOutOfSupport\` | a machine's release gets no more security updates |
 | \`ProxrollCertificateExpires\` | a [certificate](extras.md#certificates) expires within 14 days |
 | \`ProxrollUpdatesUnknown\`, \`ProxrollFiguresOld\` | a machine's updates have been unknown or stale for a day, or the nodes were last checked 8 days ago |
 
-The four alerts whose names end in \`Pending\` also wait until a day after the scheduled run that should have done the work.
+The four alerts whose names end in \`Pending\` also wait until a day after the scheduled run that should have done the work. A stopped guest raises no alert for its updates.
 
 A schedule is stale one day after the first start that follows its last success. A run that overruns has until a day after its second window opens.
 

@@ -160,12 +160,12 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#certificate.failed{{ end }}'
 
       - alert: ProxrollUpdatesUnknown
-        expr: proxroll_update_status{status=~"unknown|stale"} == 1 unless ignoring (status) proxroll_updates_command_only == 1
+        expr: proxroll_update_status{status=~"unknown|stale"} == 1 unless ignoring (status) proxroll_updates_command_only == 1 unless on (cluster, machine) proxroll_machine_coverage{coverage=~"stopped|excluded|unsupported"}
         for: 1d
         labels: { severity: warning }
         annotations:
           summary: 'The pending updates of {{ $labels.machine }} of {{ $labels.cluster }} are unknown'
-          description: '{{ with printf "proxroll_node_drained{cluster=%q,node=%q} == 1" $labels.cluster $labels.machine | query }}It is drained for maintenance. {{ end }}It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+          description: '{{ with printf "proxroll_node_drained{cluster=%q,node=%q} == 1" $labels.cluster $labels.machine | query }}It is drained for maintenance. {{ end }}It is unreachable, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#packages{{ end }}'
 
       - alert: ProxrollNodeGotWorse
@@ -178,11 +178,29 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#node-health{{ end }}'
 
       - alert: ProxrollMachineSecurityPending
-        expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="security"} > time()
+        expr: time() - proxroll_updates_security_since_timestamp_seconds{stage!="pve"} > 7 * 86400 unless ignoring (work) proxroll_work_deadline_timestamp_seconds{work="security"} > time() unless on (cluster, machine) proxroll_machine_coverage{coverage=~"stopped|excluded|unsupported"}
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: 'Security updates for {{ $labels.machine }} of {{ $labels.cluster }} have been waiting for {{ $value | humanizeDuration }}'
+          description: 'On the node where proxroll runs: proxroll updates'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollFixOverdue
+        expr: time() - proxroll_problem_since_timestamp_seconds{kind="overdue"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.machine }} of {{ $labels.cluster }} has been exposed for {{ $value | humanizeDuration }}'
+          description: 'On the node where proxroll runs: proxroll status'
+          runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
+
+      - alert: ProxrollFixHeldBack
+        expr: time() - proxroll_exposed_since_timestamp_seconds{reason=~"held|kept-back|withheld|left-out|kernel-pinned"} > 30 * 86400 unless on (cluster, machine) proxroll_machine_coverage{coverage=~"stopped|excluded|unsupported"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A security fix for {{ $labels.machine }} of {{ $labels.cluster }} has been held back for {{ $value | humanizeDuration }}'
           description: 'On the node where proxroll runs: proxroll updates'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
@@ -196,7 +214,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
       - alert: ProxrollOutOfSupport
-        expr: proxroll_support_end_timestamp_seconds < time()
+        expr: proxroll_support_end_timestamp_seconds < time() unless on (cluster, machine) proxroll_machine_coverage{coverage="stopped"}
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -4,6 +4,8 @@ import { getInventoryRowStage } from '../inventory/refresh.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { assessInventory } from '../model/inventory/status.ts';
 import type { ClusterMetrics, NodeMetrics } from '../model/metrics.ts';
+import { getCoverage } from '../model/inventory/machine-summary.ts';
+import { listExposures } from '../model/inventory/exposure.ts';
 
 /**
  * Adds the status of every machine that is configured for patching. If a machine's data is out of date, a count of 0 pending packages is
@@ -17,6 +19,12 @@ export function addInventoryToMetrics(metrics: ClusterMetrics, inventory: Invent
   return {
     ...metrics,
     updates,
+    rows: inventory.rows.map((row) => ({
+      stage: getInventoryRowStage(row, { config }),
+      machine: row.title,
+      coverage: getCoverage(row),
+      exposures: listExposures(row, nowMs).filter(({ kind }, index, all) => all.findIndex((first) => first.kind === kind) === index),
+    })),
     nodes: metrics.nodes.map((node) => (unverified.has(`pve ${node.node}`) ? omitZeroCounts(node) : node)),
     machines: (metrics.machines ?? []).map((item) => (unverified.has(`${item.stage} ${item.machine}`) ? omitZeroCounts(item) : item)),
   };

@@ -20,7 +20,7 @@ import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 
 /** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
 export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {
-  const { version, web, cluster, lastRun, nodes, machines = [], updates = [], schedules = [] } = metrics;
+  const { version, web, cluster, lastRun, nodes, machines = [], updates = [], rows = [], schedules = [] } = metrics;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster });
   type Labels = Readonly<Record<string, string>>;
@@ -218,6 +218,18 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
     machines.flatMap(({ stage, machine, version }) => (version === undefined ? [] : [[1, { stage, machine, version }] as const])),
   );
 
+  gauge(
+    'machine_coverage',
+    'For every node, guest and machine: patched, command-only, stopped, excluded, unsupported or not-enrolled, as a label.',
+    rows.map(({ stage, machine, coverage }) => [1, { stage, machine, coverage }]),
+  );
+  gauge(
+    'exposed_since_timestamp_seconds',
+    'Since when a security fix has not been in use, for each reason. A machine that is out of support or unreadable counts too.',
+    rows.flatMap(({ stage, machine, exposures }) =>
+      exposures.map(({ kind, sinceMs }) => [toSeconds(sinceMs), { stage, machine, reason: kind }] as const),
+    ),
+  );
   const getLabels = ({ stage, row }: UpdateMetrics) => ({ stage, machine: row.title });
   const perInventoryRow = (name: string, help: string, getValue: (item: UpdateMetrics) => number | undefined): void =>
     gauge(

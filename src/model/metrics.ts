@@ -5,6 +5,8 @@ import type { TemporaryChange } from './run/temporary-change.ts';
 import type { NamedMachineOutcome, RunOutcome } from './run/outcome.ts';
 import type { ScheduleStatus } from './schedules/schedule-status.ts';
 import type { MachineProblem } from './records/open-problems.ts';
+import type { Coverage } from './inventory/machine-summary.ts';
+import type { Exposure } from './inventory/exposure.ts';
 
 /**
  * `incomplete` means that the run finished but a machine failed. `failed` means that the run is unfinished and no process is executing it.
@@ -40,6 +42,8 @@ export interface ClusterMetrics {
   readonly machines?: readonly MachineMetrics[];
   /** The update metrics of every machine that is selected for patching, including the nodes. */
   readonly updates?: readonly UpdateMetrics[];
+  /** Every machine of the inventory, including those that proxroll does not patch. */
+  readonly rows?: readonly RowMetrics[];
   readonly deadlines?: readonly WorkDeadline[];
 }
 
@@ -53,6 +57,14 @@ export interface WorkDeadline {
 
 export interface UpdateMetrics extends AssessedRow {
   readonly stage: string;
+}
+
+interface RowMetrics {
+  readonly stage: string;
+  readonly machine: string;
+  readonly coverage: Coverage;
+  /** The oldest one of each kind. */
+  readonly exposures: readonly Pick<Exposure, 'kind' | 'sinceMs'>[];
 }
 
 /** The last observed patch status of a machine that is not a node. */

@@ -79,6 +79,8 @@ const figures: ClusterMetrics = {
     { machine: 'ct 112 (wiki)', stage: 'guests', failed: false, updatePendingSinceMs: 1_700_000_000_000 },
     { machine: 'certificate proxy', stage: 'certificates', failed: false, expires: [{ name: 'npm.home.arpa', atMs: 4_000_000_000_000 }] },
   ],
+  rows: [{ stage: 'guests', machine: 'ct 100 (web)', coverage: 'patched', exposures: [{ kind: 'pending', sinceMs: 1 }] }],
+  problems: [{ machine: 'ct 100 (web)', kind: 'copy', summary: '', steps: [], sinceMs: 1 }],
   updates: [
     {
       stage: 'guests',

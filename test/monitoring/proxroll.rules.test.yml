@@ -272,7 +272,7 @@ tests:
             exp_annotations:
               summary: The pending updates of pve2 of homelab are unknown
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#packages
-              description: 'It is drained for maintenance. It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+              description: 'It is drained for maintenance. It is unreachable, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
       # The guests are moving back, four days after the run began.
       - { alertname: ProxrollRunLong, eval_time: 4d2h }
       - { alertname: ProxrollDrainLong, eval_time: 4d2h }
@@ -336,6 +336,37 @@ tests:
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#node-health
               description: 'No other node gets that kernel. On the node where proxroll runs: proxroll check'
       - { alertname: ProxrollNodeGotWorse, eval_time: 2h }
+  - name: an old exposure raises an alert, unless the guest is stopped
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_info{cluster="homelab",version="1.0",web="https://192.0.2.11:8006"}', values: '1x24' }
+      - { series: 'proxroll_problem_since_timestamp_seconds{cluster="homelab",machine="nas",kind="overdue"}', values: '0x24' }
+      - { series: 'proxroll_exposed_since_timestamp_seconds{cluster="homelab",machine="nas",reason="held"}', values: '-2590200x24' }
+      - { series: 'proxroll_exposed_since_timestamp_seconds{cluster="homelab",machine="game",reason="held"}', values: '-2590200x24' }
+      - { series: 'proxroll_exposed_since_timestamp_seconds{cluster="homelab",machine="pve1",reason="needs-restart"}', values: '-2590200x24' }
+      - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="guests",machine="game"}', values: '-2590200x24' }
+      - { series: 'proxroll_machine_coverage{cluster="homelab",machine="game",coverage="stopped"}', values: '1x310' }
+      - { series: 'proxroll_update_status{cluster="homelab",machine="game",status="unknown"}', values: '1x310' }
+    alert_rule_test:
+      - { alertname: ProxrollFixHeldBack, eval_time: 30m }
+      - { alertname: ProxrollMachineSecurityPending, eval_time: 1h }
+      - { alertname: ProxrollUpdatesUnknown, eval_time: 25h }
+      - alertname: ProxrollFixOverdue
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, machine: nas, kind: overdue }
+            exp_annotations:
+              summary: nas of homelab has been exposed for 1h 0m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'On the node where proxroll runs: proxroll status'
+      - alertname: ProxrollFixHeldBack
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: homelab, machine: nas, reason: held }
+            exp_annotations:
+              summary: A security fix for nas of homelab has been held back for 30d 0h 30m 0s
+              runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
+              description: 'On the node where proxroll runs: proxroll updates'
   - name: unknown updates, old security updates of a guest and ended support must name the machine
     interval: 5m
     input_series:
@@ -358,7 +389,7 @@ tests:
             exp_annotations:
               summary: The pending updates of nas of homelab are unknown
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#packages
-              description: 'It is unreachable or stopped, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
+              description: 'It is unreachable, or its package lists are stale. On the node where proxroll runs: proxroll updates --refresh'
       - alertname: ProxrollMachineSecurityPending
         eval_time: 8d
         exp_alerts:

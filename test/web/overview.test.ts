@@ -39,14 +39,17 @@ test('summarizes the inventory, and marks the totals as lower bounds while a mac
   const page = await open(context);
   await page.saveInventory();
   const text = await page.getText();
-  assert.match(text, /Out of support: 1 machine Checked just now homelab: 5 of 7 enrolled machines need attention/);
-  assert.match(text, /8 machines, 7 of them enrolled $/);
+  assert.match(text, /Action needed homelab, checked just now 1 machine needs attention, and 1 other has no current data/);
+  assert.match(text, /8 machines, 7 of them patched by proxroll /);
   assert.match(
     text,
     /Security updates 4\+ oldest: 3 days All updates 5\+ on 2 machines Restart needed 1\+ .* No current data 1 .* Out of support 1/,
   );
   assert.match(text, /pve3 node Unknown Proxmox VE 9.1.2 unknown unknown unknown .* skipped FREE-TEXT about a hold/);
-  assert.match(text, /nas external machine Out of support Debian GNU\/Linux 10 \(buster\) support ended 2024-06-30/);
+  assert.match(
+    text,
+    /nas external machine Out of support it needs a newer release Debian GNU\/Linux 10 \(buster\) support ended 2024-06-30/,
+  );
   assert.match(await page.getHtml(), /aria-label="Nov 20: 3 open. Nov 24: 7 open, 1 machine unknown. The peak was 7."/);
 });
 
@@ -56,7 +59,7 @@ test('says that everything is up to date only while the data is current', async 
   assert.match(await page.getText(), /All 2 machines are up to date .* Security updates 0 /);
   page.skip(3 * 24 * 3_600_000);
   const text = await page.getText();
-  assert.match(text, /Stale Checked 3 days ago homelab: 2 of 2 machines need attention .* Security updates unknown /);
+  assert.match(text, /Unknown homelab, checked 3 days ago 2 machines have no current data .* Security updates unknown /);
   assert.doesNotMatch(text, /up to date/i);
 });
 
@@ -66,7 +69,7 @@ test('says for how many machines a total of 0 is true', async (context) => {
   await page.saveInventory((inventory) => ({ ...inventory, cluster: 'prod', rows: keep(inventory) }));
   assert.match(
     await page.getText(),
-    /prod: 1 of 3 machines needs .* Security updates 0 on 2 machines, 1 unknown All updates 0 on 2 machines, 1 unknown Restart needed 0 on 2 machines, 1 unknown /,
+    /prod, checked just now 1 machine has no current data .* Security updates 0 on 2 machines, 1 unknown All updates 0 on 2 machines, 1 unknown Restart needed 0 on 2 machines, 1 unknown /,
   );
   await page.saveInventory((inventory) => ({ ...inventory, rows: inventory.rows.slice(0, 1), guestListError: 'timeout' }));
   assert.match(await page.getText(), /Security updates 0 on 1 machine, others may be missing /);
@@ -196,7 +199,7 @@ test('shows an account with one pool nothing that depends on other machines', as
   // An administrator's visit fills the caches that all accounts share.
   await page.getHtml();
   const texts = await readAll();
-  assert.match(texts[0] ?? '', /1 of 2 machines that you can see needs attention Security updates 1 oldest: 3 days All updates 2 /);
+  assert.match(texts[0] ?? '', /1 machine that you can see has updates waiting .* Security updates 1 oldest: 3 days All updates 2 /);
   assert.match(texts[3] ?? '', /A search for a CVE requires Sys.Audit/);
   assert.doesNotMatch(texts.join(), /homelab|sudo|pve\d|\bdb\b|nas|CVE-|dovecot|Open security updates|FREE-TEXT/);
   await page.saveInventory((inventory) => ({

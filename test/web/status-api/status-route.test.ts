@@ -11,7 +11,7 @@ import { webRequests } from '../../compatibility/web-routes.ts';
 import { buildContainer, NightlySite, securityFix } from '../../engine/records/nightly-site.ts';
 import { buildNodeRow, buildReading } from '../../model/inventory/rows.ts';
 import { beganAtMs, toJournalEntries, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
-import { administrator, auditor, tokenSecret, type Acl } from '../fake-proxmox-login.ts';
+import { administrator, auditor, tokenSecret, type Acl, noAccess } from '../fake-proxmox-login.ts';
 import { answering, writeRun, type Answering } from '../page-fixture.ts';
 import { serveProgramPages } from '../program-pages.ts';
 import { buildSampleInventory } from '../sample-inventory.ts';
@@ -80,10 +80,28 @@ async function readStatus(page: Pick<Answering, 'answers'>): Promise<DashboardSt
   return JSON.parse(body) as DashboardStatus;
 }
 
-test('the status has counts and times, and no names', async (context) => {
+test('the status has counts, times and a row for each machine', async (context) => {
   const page = await openPage(context, { events: untilPaused });
   await writeInventory(page.store, buildSampleInventory(beganAtMs));
-  assert.deepEqual(await readStatus(page), {
+  const { rows = [], ...totals } = await readStatus(page);
+  assert.deepEqual(
+    rows.find(({ name }) => name === 'db'),
+    {
+      id: 'guest/101',
+      name: 'db',
+      level: 'routine',
+      label: 'security updates',
+      coverage: 'patched',
+      pendingUpdates: 3,
+      securityUpdates: 3,
+      unclassifiedUpdates: 0,
+      exposure: 'pending',
+      exposedSince: '2026-11-19T04:00:00.000Z',
+    },
+  );
+  assert.doesNotMatch(JSON.stringify(rows), /FREE-TEXT|postgresql/);
+  assert.deepEqual(totals, {
+    verdict: 'A run is paused, and waits for you',
     needsAttention: true,
     state: 'paused',
     openProblems: 0,
@@ -101,6 +119,24 @@ test('the status has counts and times, and no names', async (context) => {
     lastRunAt: '2026-11-22T04:25:20.000Z',
     nextRunAt: '2026-11-23T04:00:00.000Z',
   });
+});
+
+for (const [denied, expected] of [
+  ['/storage', 'db mail nas pve1 pve2 pve3 test web'],
+  ['/vms/101', 'mail pve1 pve2 pve3 test web'],
+  ['/nodes/pve2', 'db mail pve1 pve3 test web'],
+] as const)
+  test(`lists only what a token may audit that has no access to ${denied}`, async (context) => {
+    const page = await openPage(context, {}, { 'dash@pve!status': { '/': auditor, [denied]: noAccess } });
+    await writeInventory(page.store, buildSampleInventory(beganAtMs));
+    const { rows = [] } = await readStatus(page);
+    assert.deepEqual(rows.map(({ name }) => name).sort(), expected.split(' '));
+  });
+
+test('an error needs attention, for dashboards that ignore the HTTP status', async (context) => {
+  const page = await openPage(context);
+  for (const id of ['dash@pve!expired', 'root@pam!none'])
+    assert.match((await send(page, { headers: toHeaders(id) })).body, /"needsAttention": ?true/);
 });
 
 const cases: readonly (readonly [title: string, site: Site, state: string, needsAttention: boolean])[] = [
