@@ -233,12 +233,15 @@ test('keeps the inventory current during a drain, without running apt-get update
   const program = await createDrainedProgram();
   program.commands.length = 0;
   const text = await runCommand(program, 'updates --refresh');
-  assert.match(text, /^Updates: pve2 is drained\. .* pve2 drained 0 0 .* pve2: drained since .*proxroll undrain pve2/);
+  assert.match(
+    text,
+    /^1 machine needs attention.* Updates: pve2 is drained\. .* pve2 drained 0 0 .* pve2: drained since .*proxroll undrain pve2/,
+  );
   const refreshed = program.commands.filter(({ command: { argv } }) => argv[0] === 'apt-get' && argv.at(-1) === 'update');
   assert.deepEqual(refreshed.map(({ host }) => host).sort(), ['pve1', 'pve3']);
 
   await runCommand(program, 'undrain pve2');
-  assert.match(await runCommand(program, 'updates'), /^Updates: 3 machines up to date/);
+  assert.match(await runCommand(program, 'updates'), /^All 3 .*Updates: 3 machines up to date/);
 });
 
 test('shows a drained node that is off, and the guest that was shut down for it, as unknown with the reason', async () => {

@@ -57,14 +57,14 @@ test('the problems reach the headline, the filter, the rows and the pages of the
   );
   assert.match(
     text,
-    /4 open problems .* 4 of 6 machines need attention .* Schedules .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair/,
+    /4 open problems .* 4 machines need attention .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair .* Schedules/,
   );
   assert.doesNotMatch(text, /Up to date/);
-  assert.match(body, /<summary>More steps<.*>pct restore /);
+  assert.match((await page.get('/machines/guest/200')).body, /<summary>All details and steps<[^]*>pct restore /);
   assert.match(getPageText((await page.get('/machines/guest/200')).body), /^ Needs repair .*sonarr.service has failed/);
   for (const path of ['/', '/machines/guest/200']) {
     const restricted = getPageText((await page.get(path, 'eve@pve')).body);
-    assert.match(restricted, /ct 200 \(sonarr\): needs repair/);
+    assert.match(restricted, /sonarr needs repair/);
     assert.doesNotMatch(restricted, /up to date|sonarr.service|pct restore|docker|4 open/i);
   }
 });
@@ -94,7 +94,7 @@ test('status names a doubt once, and an open page drops it when it is accepted',
   );
   for (const [path, text] of disk.files) await page.store.write(path, text, 'passing');
   page.skip(10_000);
-  assert.doesNotMatch((await page.get('/')).body, /open problem|may be broken, since|--accept|left out/);
+  assert.doesNotMatch((await page.get('/')).body, /open problem|may be broken after|--accept|left out/);
 });
 
 for (const [cause, config] of [

@@ -84,7 +84,7 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabReques
     ),
     createVerdict(
       'a check for updates fills the machine table',
-      findMismatch(overview, /needs? attention[^]*href="\/machines\/node\/pve1"/),
+      findMismatch(overview, /(needs? attention|ha(s|ve) updates)[^]*href="\/machines\/node\/pve1"/),
     ),
     createVerdict('an account with one node sees only that node, and cannot start', [
       ...findMismatch(partialPlan, /<b>pve1<\/b>/),

@@ -152,7 +152,7 @@ test('a node or guest that still has a rejected version is not up to date', asyn
   await text('reject', 'proxmox-kernel-6.14', '6.14.11-4', '--machine', 'pve3', '--unlisted');
   await text('updates', '--refresh');
   const overview = await text('updates');
-  assert.match(overview, /^Updates: 3 machines still on a rejected version\./);
+  assert.match(overview, /^3 machines need attention[^]*Updates: 3 machines still on a rejected version\./);
   assert.match(overview, /pve2 rejected version .* pve3 rejected version .* ct 110 \(web\) rejected version .* pve1 up to date/);
   assert.match(
     overview,

@@ -71,14 +71,14 @@ test('fits each machine into one row of an 80-column terminal', async () => {
     return out.written.split('\n\n')[1]?.split('\n') ?? [];
   };
   assert.deepEqual(await readTable(80), [
-    'machine          status            updates  security  patched  data age',
-    'pve2             security updates  2        1 +1?     -        1 min',
-    'pve1             up to date        0        0         -        1 min',
-    'pve3             up to date        0        0         -        1 min',
-    'ct 110 (web)     up to date        0        0         -        1 min',
-    'ct 111 (tenant)  not enrolled      -        -         -        -',
+    'machine          status            updates  security  exposed  patched  data age',
+    'pve2             security updates  2        1 +1?     1 min    -        1 min',
+    'pve1             up to date        0        0         -        -        1 min',
+    'pve3             up to date        0        0         -        -        1 min',
+    'ct 110 (web)     up to date        0        0         -        -        1 min',
+    'ct 111 (tenant)  not enrolled      -        -         -        -        -',
   ]);
-  assert.match((await readTable(100))[0] ?? '', /security +release +patched/);
+  assert.match((await readTable(110))[0] ?? '', /exposed +release +patched/);
 });
 
 test('reports unknown before the first refresh, and up to date after it', async () => {
@@ -88,7 +88,7 @@ test('reports unknown before the first refresh, and up to date after it', async 
     'Updates: unknown, because the machines have not been checked for updates yet; run: proxroll updates --refresh ',
   );
   await program.calls(['updates', '--refresh']);
-  const summary = /Updates: 4 machines up to date\. Checked 1 min ago\. Not checked: 1 guest that is not enrolled\./;
+  const summary = /Updates: 4 machines up to date\. Checked 1 min ago\. Not checked: 1 not enrolled\./;
   assert.match(await readOutput(program, 'updates'), summary);
   assert.match(await readOutput(program, 'status'), summary);
 });
@@ -134,7 +134,7 @@ test('keeps the last known updates of a node that stops answering, and exports n
   await program.calls(['updates', '--refresh']);
   isDown = true;
   const out = await readOutput(program, 'updates', '--refresh');
-  assert.match(out, /^Updates: at least 1 update pending \(1 security\); 1 machine without current data/);
+  assert.match(out, /Updates: at least 1 update pending \(1 security\); 1 machine without current data/);
   assert.match(out, /pve3 unknown 1 or more 1 or more/);
   const metrics = await readOutput(program, 'metrics');
   assert.match(metrics, /proxroll_update_status\{stage="pve",machine="pve3",status="unknown",cluster="prod"\} 1/);
@@ -229,7 +229,7 @@ test('warns about Proxmox VE 8 once its support has ended', async () => {
   );
   assert.match(
     await readOutput(program, 'updates', '--refresh'),
-    /^Updates: 3 machines out of support.* support for Proxmox VE 8\.4\.9 ended on 2026-08-31/,
+    /^3 machines need attention.* Updates: 3 machines out of support.* support for Proxmox VE 8\.4\.9 ended on 2026-08-31/,
   );
   assert.match(
     await readOutput(program, 'metrics'),

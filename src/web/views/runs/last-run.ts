@@ -17,7 +17,7 @@ import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
 /** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
 /** A plain success stays only for whoever has watched the run, because the verdict says the rest. */
-const successProminentForMs = 3_600_000;
+const successProminentForMs = 2 * 3_600_000;
 const maxListedFollowUps = 10;
 
 export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtml {
