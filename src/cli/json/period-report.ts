@@ -11,6 +11,7 @@ import {
 import { auditFields } from './audit.ts';
 import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import { packageChanges } from './packages.ts';
+import { coverages } from '../../model/inventory/machine-summary.ts';
 
 const periodFields = { sinceMs: [number, 'The beginning.'], untilMs: [number, 'The end.'] } as const;
 
@@ -40,7 +41,10 @@ const fix = object<TimedFix>({
 
 const machine = object<MachinePeriod>({
   machine: [text, "The machine's name."],
-  enrolled: [optional(boolean), 'True if proxroll patches it today. It is missing if the inventory does not have the machine.'],
+  coverage: [
+    optional(oneOf(...coverages)),
+    'Whether proxroll patches it today, or why not. It is missing if the inventory does not have the machine.',
+  ],
   updates: [list(update), 'What each run changed, oldest first.'],
   fixes: [list(fix), 'The security fixes that came into use in the period, or were open at its end.'],
   fixesKnown: [

@@ -6,6 +6,7 @@ import type { Inventory, InventoryRow, SeenFix } from '../../model/inventory/inv
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { applyRollbacks, getMachineKey, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
+import { getCoverage, type Coverage } from '../../model/inventory/machine-summary.ts';
 
 export interface PeriodReport {
   readonly sinceMs: number;
@@ -25,7 +26,7 @@ export interface HistoryGap {
 export interface MachinePeriod {
   readonly machine: string;
   /** It is missing if the inventory does not have the machine. */
-  readonly enrolled?: boolean;
+  readonly coverage?: Coverage;
   readonly updates: readonly MachineUpdate[];
   readonly fixes: readonly TimedFix[];
   /** The part of the period for which `fixes` is complete. It is missing if there is none. */
@@ -58,7 +59,10 @@ export function buildPeriodReport(history: StoredHistory, since: number | undefi
   const firstRunMs = Math.min(untilMs, ...runs.map(({ beganAtMs }) => beganAtMs));
   const period = { sinceMs: since ?? Math.min(firstRunMs, ...rows.flatMap(({ fixHistory }) => fixHistory?.sinceMs ?? [])), untilMs };
   const machines = new Map<string, MachinePeriod & { readonly updates: MachineUpdate[] }>(
-    rows.map((row) => [getMachineKey(row.title), { machine: row.title, enrolled: row.enrolled, updates: [], ...timeFixes(row, period) }]),
+    rows.map((row) => [
+      getMachineKey(row.title),
+      { machine: row.title, coverage: getCoverage(row), updates: [], ...timeFixes(row, period) },
+    ]),
   );
   for (const update of applyRollbacks(runs.flatMap(({ updates }) => updates).filter((recorded) => recorded.update.atMs <= untilMs))) {
     if (update.atMs < period.sinceMs) continue;

@@ -11,6 +11,7 @@ import { formatDateTime } from '../terminal/time-format.ts';
 import { guestPatchLabels } from './guest-patches.ts';
 import type { MachineUpdate } from './machine-updates.ts';
 import type { HistoryGap, MachinePeriod, PeriodReport, TimedFix } from './period-report.ts';
+import { coverageLabels } from '../../model/inventory/machine-summary.ts';
 
 const summaryColumns = ['machine', 'updates', 'fixes in use', 'slowest', 'still open', 'oldest'].map((title) => ({ title }));
 const fixColumns = ['security fix', 'first seen', 'in use', 'time'].map((title) => ({ title }));
@@ -31,7 +32,10 @@ export function formatPeriodReport(report: PeriodReport, { width, colour }: Text
   ].join('\n');
 }
 
-function summarizeMachine({ machine, enrolled, updates, fixes, fixesKnown }: MachinePeriod, { untilMs }: PeriodReport): readonly string[] {
+function summarizeMachine(
+  { machine, coverage = 'patched', updates, fixes, fixesKnown }: MachinePeriod,
+  { untilMs }: PeriodReport,
+): readonly string[] {
   const installed = updates.flatMap((update) => update.installed).length;
   const rolledBack = updates.flatMap((update) => update.rolledBack).length;
   const count = `${installed}${rolledBack === 0 ? '' : ` (+${rolledBack} rolled back)`}`;
@@ -39,7 +43,7 @@ function summarizeMachine({ machine, enrolled, updates, fixes, fixesKnown }: Mac
   const open = fixes.filter(({ inUseAtMs }) => inUseAtMs === undefined);
   return [
     machine,
-    enrolled === false && updates.length === 0 ? 'not enrolled' : count,
+    coverage !== 'patched' && installed + rolledBack === 0 ? coverageLabels[coverage] : count,
     ...summarizeFixes(used, fixesKnown !== undefined),
     ...summarizeFixes(open, fixesKnown !== undefined && untilMs - fixesKnown.untilMs <= maxInventoryAgeMs),
   ];

@@ -9,7 +9,7 @@ import { formatStepName } from '../status/results.ts';
 import type { RunTimeSpans, StepTimeSpan } from './time-spans.ts';
 import { getEvacuatedMemoryBytes, computePercentiles, buildStepDurationStats } from '../estimates/step-durations.ts';
 import { formatStepTitle } from '../../model/plan/step-descriptions.ts';
-import { isSingleServerRun } from '../../model/run/single-server.ts';
+import { describeChecking } from '../../model/run/single-server.ts';
 
 export interface RunActivityDuration {
   readonly what: string;
@@ -59,7 +59,7 @@ function getSpanEndMs({ endedAtMs, leftAtMs }: TimeSpan, endMs: number): number 
 
 function getActivityLabel(step: StepTimeSpan | undefined, state: RunState): string {
   return step === undefined || step.untouched === true
-    ? `checking the ${isSingleServerRun(state) ? 'server' : 'cluster'}`
+    ? describeChecking(state)
     : (findStepKindProperties(step.kind)?.work ?? formatStepName(step.kind));
 }
 

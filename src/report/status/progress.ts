@@ -14,6 +14,7 @@ import { computeMigrationTotals } from '../run-report/guest-history.ts';
 import { listEvacuationMoves, type MachineStatusRow } from './machine-rows.ts';
 import { getEvacuatedMemoryBytes } from '../estimates/step-durations.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { describeChecking } from '../../model/run/single-server.ts';
 
 export interface RunProgress {
   readonly nodesDone: number;
@@ -127,7 +128,7 @@ export function formatCurrentRunActivity(state: RunState, nowMs: number): RichTe
     return rich`waiting for you (${formatElapsedAsStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.advice ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
   const [first] = inFlight;
-  if (first === undefined) return 'checking the cluster';
+  if (first === undefined) return describeChecking(state);
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
   if (doing.length > 0) return toSingleLineText(joinText(doing, '; '));
   const since = Math.min(...inFlight.map((step) => nowMs - getDurationExcludingPausesMs(step.startedAtMs, nowMs, state.pauses)));
