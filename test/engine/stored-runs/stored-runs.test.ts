@@ -10,10 +10,11 @@ import {
   readLatestAndUnfinishedRuns,
   writeFileToRunDirectory,
 } from '../../../src/engine/stored-runs/stored-runs.ts';
-import { deleteOldRuns } from '../../../src/engine/stored-runs/run-retention.ts';
+import { deleteOldRuns, readRunsDeletedUntilMs } from '../../../src/engine/stored-runs/run-retention.ts';
 import type { StateStore } from '../../../src/ports/store.ts';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { configSchema } from '../../../src/config/schema.ts';
 
 async function onDisk(work: (disk: SimDisk, clock: VirtualClock) => Promise<void>): Promise<SimDisk> {
   const clock = new VirtualClock();
@@ -68,6 +69,15 @@ test('deletes only finished runs, oldest first', async () => {
     await begin(disk, clock, '20260301-0402-aaaa', true);
     await deleteOldRuns(disk.open(), { keep: 1, beforeMs: 0 });
     assert.deepEqual(await listRuns(disk.open()), ['20260301-0400-aaaa', '20260301-0402-aaaa']);
+  });
+});
+
+test('keeps two quarters of nightly runs by default, and allows for what earlier releases have deleted', async () => {
+  await onDisk(async (disk, clock) => {
+    for (let night = 0; night < 184; night++) await begin(disk, clock, `20260301-0400-${1000 + night}`, true);
+    await deleteOldRuns(disk.open(), { keep: configSchema.parse({}).keep_runs, beforeMs: 0 });
+    assert.equal((await listRuns(disk.open())).length, 184);
+    assert.notEqual(await readRunsDeletedUntilMs(disk.open()), undefined);
   });
 });
 
