@@ -97,7 +97,9 @@ async function collectClaims(inventory: Inventory) {
     json: JSON.stringify(summary),
     jsonRow: JSON.stringify(machines.find(({ name }) => name === 'subject')),
     status: await printCommand(inventory, 'status'),
-    statusJson: await printCommand(inventory, 'status', '--json'),
+    statusJson: JSON.stringify(JSON.parse(await printCommand(inventory, 'status', '--json')), (key, value: unknown) =>
+      key === 'machines' ? (value as typeof machines).filter(({ name }) => name === 'subject') : value,
+    ),
     metrics: pickLines(metrics).join('\n'),
   };
 }

@@ -2,9 +2,13 @@
 import { buildTimerOutlook, type TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import type { CliActions } from '../interfaces.ts';
 import { readServiceActivity } from './service-activity.ts';
+import { knownValue, unknownValue } from '../../model/query-result.ts';
 
-/** Returns `undefined` if systemd does not answer. */
+/** Returns `undefined` if that cannot be read, so that the machines are still shown. `proxroll status` reports the error. */
 export async function readTimerOutlook(actions: CliActions, nowMs: number): Promise<TimerOutlook | undefined> {
   if (!(await readServiceActivity(actions)).known) return undefined;
-  return buildTimerOutlook((await actions.readSchedules({ includesOnlySchedule: true })) ?? [], await actions.readOpenProblems(), nowMs);
+  const schedules = await actions
+    .readSchedules({ includesOnlySchedule: true })
+    .then(knownValue, (error: unknown) => unknownValue(String(error)));
+  return schedules.known ? buildTimerOutlook(schedules.value ?? [], await actions.readOpenProblems(), nowMs) : undefined;
 }

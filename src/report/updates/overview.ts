@@ -70,7 +70,7 @@ export function formatInventoryOverview(
   const notes = summarized.flatMap((assessed) => {
     const { name, title, drainedSinceMs } = assessed.row;
     const drainNote = drainedSinceMs === undefined ? '' : formatDrainNote(name, drainedSinceMs);
-    const texts = [drainNote, isLeftAlone(assessed.row) ? '' : joinText(listRowNotes(assessed), '; ')];
+    const texts = [drainNote, isLeftAlone(assessed.row) && assessed.row.kind !== 'node' ? '' : joinText(listRowNotes(assessed), '; ')];
     return texts.flatMap((text) => (text === '' ? [] : wrapWithIndent(`  ${title}: `, text, width)));
   });
   const hasUnclassified = assessment.totals.updates.unclassified > 0;
