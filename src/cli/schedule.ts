@@ -28,6 +28,8 @@ import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { formatNextRunNote } from '../report/status/schedules.ts';
 import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
 
+export const timerOffWarning = rich`The timer is off. To turn it on, run: ${enableTimerCommand}`;
+
 export interface NextScheduledRun {
   /** When the timer fires next. It is missing if the timer is off or could not be read. */
   readonly startsMs?: number;
@@ -35,6 +37,8 @@ export interface NextScheduledRun {
   readonly neverFires?: true;
   /** Sentences that say when the next run starts, and anything that keeps the timer from following the configuration. */
   readonly notes: readonly RichText[];
+  /** Only what is wrong with the timer, for a view that gives the next start itself. */
+  readonly warnings: readonly RichText[];
 }
 
 /** Returns `undefined` if the timer does not apply, because this machine has no systemd or another configuration file is in use. */
@@ -61,17 +65,23 @@ export async function describeNextScheduledRun(
 ): Promise<NextScheduledRun | undefined> {
   const timer = await readTimer(session);
   if (timer === undefined) return undefined;
-  if (!timer.known) return { notes: [`The next scheduled run is unknown: ${timer.why}`] };
+  if (!timer.known) return warnOfTimer(`The next scheduled run is unknown: ${timer.why}`);
   const config = await session.config();
   const { isActive, nextStartMs, hasIntervals } = timer.value;
-  if (!isActive) return { notes: [rich`No run is scheduled. To turn the timer on: ${enableTimerCommand}`] };
+  if (!isActive) return { notes: [rich`No run is scheduled. To turn the timer on: ${enableTimerCommand}`], warnings: [timerOffWarning] };
   const issues = findTimerIssues(config, timer.value).map(({ headline }) => capitalizeSentence(headline));
   if (nextStartMs === undefined)
-    return { notes: [formatNextStart(undefined, config), ...issues], ...(hasIntervals ? {} : { neverFires: true }) };
+    return { ...warnOfTimer(formatNextStart(undefined, config), ...issues), ...(hasIntervals ? {} : { neverFires: true }) };
   const statuses = (await readStatuses?.()) ?? [];
   const startsMs = Math.min(nextStartMs, ...statuses.flatMap(({ isRetry, nextRunAtMs }) => (isRetry && nextRunAtMs) ?? []));
   const namedStarts = listsSchedules ? listNextStarts(session, config, statuses) : [];
-  return { startsMs, notes: [...(hasNamedSchedules(config) ? namedStarts : [formatNextStart(startsMs, config, statuses[0])]), ...issues] };
+  if (hasNamedSchedules(config)) return { startsMs, notes: [...namedStarts, ...issues], warnings: issues };
+  const notes = [formatNextStart(startsMs, config, statuses[0]), ...issues];
+  return { startsMs, notes, warnings: getConfiguredWindowStatus(config, startsMs).kind === 'closed' ? notes : issues };
+}
+
+function warnOfTimer(...warnings: readonly RichText[]): NextScheduledRun {
+  return { notes: warnings, warnings };
 }
 
 /** With `--schedule`, the other schedules are left out. */

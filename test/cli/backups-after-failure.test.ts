@@ -16,7 +16,7 @@ function makeProgram(inside: GuestSpec['inside'], config = configure()): Promise
 }
 
 const listVolumes = ({ world }: SimulatedProgram) => world.backups.listOn('usb', 'pve1').map((backup) => world.backups.getVolid(backup));
-const readStatus = async (program: SimulatedProgram) => (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+const readStatus = async (program: SimulatedProgram) => (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 
 /** Runs two days later with an update command that works, and returns the log. */
 async function runLater(program: SimulatedProgram, ...flags: readonly string[]): Promise<string> {

@@ -21,8 +21,8 @@ test('a restart for reboot: always that a cancellation leaves out is remaining w
   });
   await cancelAfterUpgrade(program);
   assert.deepEqual(program.world.guest(110).interruptions, []);
-  for (const command of ['status', 'report']) {
-    const text = (await program.calls([command])).out.replaceAll(/\s+/g, ' ');
+  for (const command of ['status --verbose', 'report']) {
+    const text = (await program.calls(command.split(' '))).out.replaceAll(/\s+/g, ' ');
     assert.match(text, /its planned restart was left out \(reboot: always\); next: on pve1: pct reboot 110/);
     assert.match(text, /0 of 1 guest done/);
   }
@@ -31,7 +31,7 @@ test('a restart for reboot: always that a cancellation leaves out is remaining w
 test('the advice for a node reboots it, if a cancellation has left out its reboot for reboot: always', async () => {
   const program = await SimulatedProgram.make({ world: { nodes: { pve1: { pending } } }, ownNode: 'pve1', config: 'reboot: always' });
   await cancelAfterUpgrade(program);
-  const status = (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  const status = (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
   const [, command = ''] = /not rebooted; next: proxroll (run(?: --reboot-only pve1)?)/.exec(status) ?? assert.fail(status);
   await program.calls([...command.split(' '), '--yes']);
   await program.ends();

@@ -34,7 +34,7 @@ test('plans, rehearses, runs and reports the restarts of outdated Ceph daemons',
   assert.deepEqual(listRestarts(), []);
   await program.runs();
   assert.deepEqual(listRestarts(), ['mon.pve2', 'osd.4', 'osd.5']);
-  assert.match(await show('status'), /2 nodes patched .* pve3 done, 1 package, 2 Ceph daemons restarted/);
+  assert.match(await show('status', '--verbose'), /2 nodes patched .* pve3 done, 1 package, 2 Ceph daemons restarted/);
   assert.match(await show('report'), /pve3 restart Ceph daemons .* old code in osd\.4 and osd\.5/);
   assert.match(await show('plan'), /^Nothing to do: pve1, pve2, pve3\./);
 });
@@ -44,7 +44,7 @@ test('reports outdated Ceph daemons as remaining work with reboot: never', async
   await program.runs();
   assert.deepEqual(listRestarts(), []);
   assert.match(
-    await show('status'),
+    await show('status', '--verbose'),
     /1 node partly patched \(Ceph still runs the old version\) .* remaining: a restart of osd\.4 and osd\.5 is needed/,
   );
   assert.match(await show('plan'), /not planned pve2 a restart of mon\.pve2 is needed .* pve3 a restart of osd\.4 and osd\.5 is needed/);

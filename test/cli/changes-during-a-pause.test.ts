@@ -28,7 +28,7 @@ async function resume(program: SimulatedProgram): Promise<{ readonly exit: numbe
   await program.clock.pass(60_000);
   await program.calls(['resume']);
   await program.ends();
-  const { exit, out } = await program.calls(['status']);
+  const { exit, out } = await program.calls(['status', '--verbose']);
   return { exit, status: out.replaceAll(/\s+/g, ' ') };
 }
 

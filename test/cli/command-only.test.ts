@@ -111,7 +111,7 @@ test('reports a requested restart as remaining work with reboot: never', async (
   const program = await open(patch(`${commandOnly}, reboot: never`), { system: 'suse', updateCommand: { requestsReboot: true } });
   await program.runs();
   assert.deepEqual(program.world.guest(115).inside?.rebootRequired, ['application']);
-  assert.match(await read(program, 'status'), /a restart is due/);
+  assert.match(await read(program, 'status', '--verbose'), /a restart is due/);
 });
 
 test('keeps a rejected version from a command that calls apt', async () => {
@@ -152,7 +152,7 @@ test('shows the updates as unknown in every view, also after a successful run', 
   const row = JSON.stringify(json.machines[0]);
   assert.match(row, /"status":"unknown".*"isCommandOnly":true/);
   assert.doesNotMatch(row, /counts|needsRestart|skipReason/i);
-  assert.match(await read(program, 'status'), /1 machine with unknown updates \(upgrade: command\)/);
+  assert.match(await read(program, 'status', '--verbose'), /1 machine with unknown updates \(upgrade: command\)/);
   assert.match(await read(program, 'guests'), /Arch Linux unknown/);
   const metrics = (await program.calls(['metrics'])).out.split('\n').filter((line) => line.includes(title));
   assert.ok(metrics.some((line) => /^proxroll_update_status.*status="unknown"/.test(line)));

@@ -30,18 +30,18 @@ for (const [kind, config, option] of [
     const repair = block(site);
     assert.deepEqual([await site.fire('04-05 04:00'), site.nextAttempt, site.wakeTime], [3, inOneWeek, '04-12 04:00']);
     repair();
-    assert.match(await site.type('status'), /next run: Sun 2026-04-12 04:00, to retry the work that is still due/);
+    assert.match(await site.type('status --verbose'), /next run: Sun 2026-04-12 04:00, to retry the work that is still due/);
     if (option !== '') assert.match(site.program.figures.at(-1)?.text ?? '', /schedule_next_run_timestamp_seconds\S+ 1775966400\n/);
     await site.advanceTo('04-11 05:00');
     assert.match(await site.type('notify plan'), /next run on 2026-04-12 04:00; its plan was sent/);
     assert.deepEqual([await site.fire('04-12 04:00'), site.isPatched, site.wakeTime], [0, true, undefined]);
-    assert.match(await site.type('status'), /next run: Sun 2026-05-03 04:00 .*approval: none yet/);
+    assert.match(await site.type('status --verbose'), /next run: Sun 2026-05-03 04:00 .*approval: none yet/);
   });
 
   test(`${kind} schedule whose start never reached the service fails status, is reported and is retried`, async () => {
     const site = await TimerSite.make(config);
     await site.advanceTo('04-05 12:00');
-    assert.match(await site.type('status'), /^6: .*proxroll.timer did not start the service/);
+    assert.match(await site.type('status --verbose'), /^6: .*proxroll.timer did not start the service/);
     await site.type('notify plan');
     assert.equal(site.program.disk.files.has('lost-start'), true);
     assert.deepEqual([await site.fire('04-05 12:01'), site.nextAttempt, site.isPatched], [0, inOneWeek, false]);
@@ -174,7 +174,7 @@ test('removing the last schedule does not start the default run', async () => {
   await site.fire('04-05 04:00');
   site.program.config = 'reboot: never\n';
   assert.deepEqual([await site.fire('04-12 04:00'), await site.fire('04-19 04:00'), site.isPatched], [3, 3, false]);
-  assert.match(await site.type('status'), /the last schedule has been removed/);
+  assert.match(await site.type('status --verbose'), /the last schedule has been removed/);
   await site.advanceTo('04-20 12:00');
   site.program.nextStartMs = toMs('04-21 03:00');
   await site.type('notify plan');
@@ -218,7 +218,7 @@ test('without a window, a run that has skipped all its work keeps its approval f
   await site.type('approve --yes');
   block(site);
   await site.fire('04-05 04:00');
-  assert.match(await site.type('status'), /last run: 2026-04-05 .* approval: plan/);
+  assert.match(await site.type('status --verbose'), /last run: 2026-04-05 .* approval: plan/);
 });
 
 test('the notice names an obstacle that leaves nothing to do, and does not repeat it in later weeks', async () => {

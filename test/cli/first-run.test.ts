@@ -43,7 +43,7 @@ test('run offers to shut down guests that cannot migrate, saves the choice and f
     service.config,
     `${config}\n# Guests that proxroll shuts down while their node reboots.\nguests.policy.all: migrate-or-shutdown\n`,
   );
-  assert.match((await service.calls(['status'])).out, /: 3 nodes patched in [^]*pve1 {2}done, 11 packages, rebooted/);
+  assert.match((await service.calls(['status', '--verbose'])).out, /: 3 nodes patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 
 test('run starts and writes nothing when the choice is declined, and explains what to do', async () => {
@@ -90,7 +90,7 @@ test('run offers to shut down the guests of a single node so that it can reboot'
   assert.match(asked.out.written, /\nReady: 1 node, 11 packages, 1 reboot, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);
   assert.match(service.config, /\nguests\.policy\.all: migrate-or-shutdown\n$/);
-  assert.match((await service.calls(['status'])).out, /: 1 node patched in [^]*pve1 {2}done, 11 packages, rebooted/);
+  assert.match((await service.calls(['status', '--verbose'])).out, /: 1 node patched in [^]*pve1 {2}done, 11 packages, rebooted/);
 });
 
 test('patches a single node without rebooting when its guests have to stay up', async () => {
@@ -98,7 +98,7 @@ test('patches a single node without rebooting when its guests have to stay up', 
   assert.equal((await service.calls(['run'], person('n', 'y'))).exit, 0);
   assert.equal(await service.ends(), 0);
   assert.equal(service.config, config);
-  assert.match((await service.calls(['status'])).out, /pve1 {2}work remaining, 11 packages, not rebooted/);
+  assert.match((await service.calls(['status', '--verbose'])).out, /pve1 {2}work remaining, 11 packages, not rebooted/);
 });
 
 test('check gives one reason on two nodes, with the setting that allows a run', async () => {

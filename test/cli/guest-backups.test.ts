@@ -109,7 +109,10 @@ test('an earlier backup stays after the user has edited its notes', async () => 
 test('a failed guest gets a restore to a new VMID, and keeps that backup while it fails', async () => {
   const program = await makeProgram(withUpdate, { inside: { ...inside, updateCommand: { exitCode: 1 } } });
   await program.runs();
-  assert.match(await readText(program, 'status'), /pct restore NEW_VMID usb:backup\/vzdump-lxc-121-\S+\.tar\.zst --storage zfs /);
+  assert.match(
+    await readText(program, 'status', '--verbose'),
+    /pct restore NEW_VMID usb:backup\/vzdump-lxc-121-\S+\.tar\.zst --storage zfs /,
+  );
   await runLater(program);
   assert.equal(listBackups(program).length, 2);
 });
@@ -151,7 +154,7 @@ test('a guest is left unchanged if its backup storage was changed during a pause
   await program.calls(['resume']);
   await program.ends();
   assert.deepEqual(listActions(program), ['backup']);
-  assert.match(await readText(program, 'status'), /planned without the backup to local that the configuration now asks for/);
+  assert.match(await readText(program, 'status', '--verbose'), /planned without the backup to local that the configuration now asks for/);
 });
 
 test('a run that is killed during a backup takes that backup over', async () => {
@@ -196,5 +199,5 @@ for (const [what, guest, restore] of [
       inside: { updateCommand: { exitCode: 1 } },
     });
     await program.runs();
-    assert.match((await program.calls(['status'])).out, restore);
+    assert.match((await program.calls(['status', '--verbose'])).out, restore);
   });

@@ -58,5 +58,5 @@ test('does not patch such a guest if Proxmox VE cannot be asked', async () => {
   const { program, show, listUnpatched } = await createProgram('media: false', [noAnswer]);
   assert.equal(await program.runs(), 6);
   assert.deepEqual(listUnpatched(), [201, 202]);
-  assert.match(await show('status'), /the snapshot of ct 201 \(raw\) failed, so the guest was not patched/);
+  assert.match(await show('status --verbose'), /the snapshot of ct 201 \(raw\) failed, so the guest was not patched/);
 });

@@ -26,7 +26,7 @@ test('shows the reboot as remaining work everywhere, until the printed command h
   assert.doesNotMatch(await show('check'), /guest-policy/);
   await program.runs();
   const advice = /nodes\.pve2\.reboot is set to never; next: stop vm 102 \(db\), then: proxroll run --reboot-only --node pve2/;
-  assert.match(await show('status'), advice);
+  assert.match(await show('status --verbose'), advice);
   assert.match(await show('plan'), advice);
   assert.match(await show('updates --refresh pve2'), /stop vm 102 \(db\), then: proxroll run --reboot-only --node pve2/);
   assert.match(await show('metrics'), /proxroll_update_status\{[^}]*"pve2"[^}]*status="restart-needed"[^}]*\} 1/);
@@ -44,7 +44,7 @@ test('leaves the node out of a reboot-only run that does not name it', async () 
   await show('run --reboot-only --yes');
   assert.deepEqual(listReboots(), ['pve3', 'pve1']);
   assert.match(
-    await show('status'),
+    await show('status --verbose'),
     /pve2: not patched, since \S+ \S+ seen: a reboot is due \(a reboot was requested\) but nodes\.pve2\.reboot is set to never/,
   );
 });

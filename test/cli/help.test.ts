@@ -27,7 +27,7 @@ const helps: readonly [argv: string, text: string][] = [
       plan [target...]      show what a run would do, what it would skip, and why
       run [target...]       show the plan, ask for confirmation, then start the run
                             and show its progress
-      status                show the current run, or the result of the last one
+      status                show whether all is well, and the current or last run
       pause                 pause the run after the current step
       resume [run]          continue a paused or interrupted run, and watch it
       cancel [run]          end the active or paused run, and undo its temporary
@@ -161,11 +161,12 @@ const helps: readonly [argv: string, text: string][] = [
     `
     Usage: proxroll status [options]
 
-    show the current run, or the result of the last one
+    show whether all is well, and the current or last run
 
     Options:
       -f, --follow  watch the run until it ends; Ctrl-C stops watching, and the run
                     continues
+      --verbose     show every problem, the run and the schedules in full
       --json        print the result as JSON
       -h, --help    show this help
     `,

@@ -47,7 +47,7 @@ test('a guest whose update command has failed counts as failed although a cancel
   };
   await program.runs();
   assert.equal(await readOutcome(program, 'ct 201 (app)'), 'failed');
-  const { exit, out } = await program.calls(['status']);
+  const { exit, out } = await program.calls(['status', '--verbose']);
   assert.equal(exit, 6);
   assert.match(out, /a restart is due/);
   assert.match(out, /pct rollback 201 /);
@@ -63,7 +63,7 @@ test('a guest that is upgraded when the run is cancelled does not count as not s
   await program.runs();
   assert.equal(await readOutcome(program, 'ct 201 (app)'), 'stopped');
   assert.equal(await readOutcome(program, 'ct 202 (wiki)'), 'not-started');
-  assert.match((await program.calls(['status'])).out, /packages installed[^]*pct reboot 201/);
+  assert.match((await program.calls(['status', '--verbose'])).out, /packages installed[^]*pct reboot 201/);
 });
 
 test('the fixes of a guest that was restarted before a pause count as running at the end', async () => {
@@ -73,7 +73,7 @@ test('the fixes of a guest that was restarted before a pause count as running at
   await program.runs();
   assert.equal((await program.calls(['status'])).exit, Exit.paused);
   assert.equal(await program.runs(), Exit.ok);
-  const { out } = await program.calls(['status']);
+  const { out } = await program.calls(['status', '--verbose']);
   assert.match(out, /^1 CVE fixed on ct 201 \(app\) and ct 202 \(wiki\): CVE-2026-1111$/m);
   assert.doesNotMatch(out, /still waits/);
 });
@@ -86,7 +86,7 @@ test('a planned guest is left unchanged if its node is put on hold during a paus
   await program.calls(['hold', 'pve3']);
   assert.equal(await program.runs(), 6);
   assert.equal(program.world.guest(202).inside?.apt.pending.length, 1);
-  assert.match((await program.calls(['status'])).out, /its node pve3 is on hold[^]*proxroll unhold pve3/);
+  assert.match((await program.calls(['status', '--verbose'])).out, /its node pve3 is on hold[^]*proxroll unhold pve3/);
 });
 
 test('a guest that is excluded before the second window is reported as skipped', async () => {
@@ -117,7 +117,7 @@ test('a cancelled run has failed if it leaves a guest that the HA manager cannot
   program.world.guest(111).failsToStart = true;
   await program.runs();
   await program.calls(['cancel']);
-  const { exit, out } = await program.calls(['status']);
+  const { exit, out } = await program.calls(['status', '--verbose']);
   assert.match(out, /cancelled/);
   assert.equal(exit, 6);
   assert.match(out, /ct 111 \(app\): needs repair.*\n +seen: the HA manager has stopped trying to start it/);
@@ -155,7 +155,7 @@ test('a pause ends HA maintenance if a name server is stuck in it, although that
   );
   program.world.guest(110).refusal = 'guest agent refuses';
   await program.runs();
-  assert.match((await program.calls(['status'])).out, /cannot move it off pve2/);
+  assert.match((await program.calls(['status', '--verbose'])).out, /cannot move it off pve2/);
   assert.doesNotMatch((await program.calls(['changes'])).out, /maintenance/);
 });
 
@@ -165,5 +165,5 @@ test('the advice to try a failed guest again keeps the targets', async () => {
     if (event.type === 'plan.made') program.world.guest(201).lock = 'backup';
   };
   await program.runs(['run', '--service', 'app']);
-  assert.match((await program.calls(['status'])).out, /once that is resolved:\s+proxroll run app$/m);
+  assert.match((await program.calls(['status', '--verbose'])).out, /once that is resolved:\s+proxroll run app$/m);
 });

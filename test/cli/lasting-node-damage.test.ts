@@ -51,11 +51,11 @@ test('a node is not repaired while its HA service stays frozen', async () => {
   await read('cancel');
   await program.ends();
   await logAndRefresh('pve2');
-  assert.match(await read('status'), /needs repair.*vm:102 is in state freeze/);
+  assert.match(await read('status --verbose'), /needs repair.*vm:102 is in state freeze/);
   for (const text of [pause, await read('check')]) assert.match(text, /systemctl status pve-ha-lrm/);
   Object.defineProperty(service, 'state', { value: 'started', writable: true });
   assert.match((await logAndRefresh('pve2')).join(), /resolved: pve2, formerly "needs repair"/);
-  assert.doesNotMatch(await read('status'), /needs repair/);
+  assert.doesNotMatch(await read('status --verbose'), /needs repair/);
 });
 
 for (const [node, order] of [
@@ -74,7 +74,7 @@ for (const [node, order] of [
     assert.equal(booted.length, 3);
     assert.deepEqual(await logAndRefresh(node, 'usb 1-4: device descriptor read/64, error -71'), []);
     assert.deepEqual(await logAndRefresh(node, hang), [`new: ${node}, got worse`]);
-    assert.match(await read('status'), /got worse on kernel 6\.14\.11-6-pve/);
+    assert.match(await read('status --verbose'), /got worse on kernel 6\.14\.11-6-pve/);
     assert.deepEqual(booted, order);
   });
 
@@ -167,7 +167,7 @@ test('the status of a paused drain no longer announces the pause', async () => {
   const read = async (...args: string[]) => (await program.calls(args)).out.replaceAll(/\s+/g, ' ');
   await read('run', '--yes');
   assert.match([...program.disk.files.values()].join(), /the run will pause once/);
-  const status = await read('status');
+  const status = await read('status --verbose');
   assert.doesNotMatch(status, /the run will pause once/);
   assert.equal(status.match(/proxroll rollback pve3/g)?.length, 1);
 });

@@ -112,7 +112,7 @@ test('a confirmed run pauses before it shuts down a guest that was to move', asy
   };
   await program.calls(['run', '--node', 'pve2', '--plan', digest, '--yes']);
   await program.ends();
-  const status = unwrap((await program.calls(['status'])).out);
+  const status = unwrap((await program.calls(['status', '--verbose'])).out);
   assert.match(status, /the run would now do more than its plan announced.*pve2: shuts down vm 101 \(web\)/);
   assert.deepEqual(listCommanded(program, 'shutdown'), []);
 

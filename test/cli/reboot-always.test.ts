@@ -46,5 +46,5 @@ test('restarts a container under HA too', async () => {
   const program = await createProgram(always, { ha: { state: 'started' } });
   assert.match(await runCommand(program, 'plan'), /restart \(reboot: always\)/);
   assert.deepEqual([await program.runs(), countStops(program)], [0, 1]);
-  assert.doesNotMatch(await runCommand(program, 'status'), /restart is due/);
+  assert.doesNotMatch(await runCommand(program, 'status --verbose'), /restart is due/);
 });

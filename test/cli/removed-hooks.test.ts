@@ -26,7 +26,7 @@ async function call(program: SimulatedProgram, ...argv: readonly string[]): Prom
 }
 
 async function readStatus(program: SimulatedProgram): Promise<string> {
-  return (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  return (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 }
 
 async function accept(program: SimulatedProgram, ...command: readonly string[]): Promise<void> {

@@ -56,7 +56,7 @@ test('by default, a fix on a node is reported once and raises no alert, but stay
   const { apt } = program.world.node('pve2');
   apt.unseen.push(toSimPendingPackage(plain, apt.installed));
   await program.runs();
-  assert.match(await show('status'), /pve2 done, 1 package/);
+  assert.match(await show('status --verbose'), /pve2 done, 1 package/);
   assert.equal(listWarnings().length, 1);
   assert.deepEqual(listReboots(), []);
   assert.match(await show('updates --refresh pve2'), /proxroll run --reboot-only --node pve2/);
@@ -70,7 +70,7 @@ test('none restarts no guest, until the printed command is run', async () => {
   const { program, show, listStops, listWarnings } = await createProgram('restart_for_fixes: none', [], [library]);
   assert.doesNotMatch(await show('plan'), /may restart/);
   await program.runs();
-  assert.match(await show('status'), /but restart_for_fixes is set to none; next: proxroll run --reboot-only --stage guests/);
+  assert.match(await show('status --verbose'), /but restart_for_fixes is set to none; next: proxroll run --reboot-only --stage guests/);
   await program.runs();
   assert.equal(listWarnings().length, 1);
   assert.deepEqual(listStops(), []);
@@ -100,7 +100,7 @@ test('all announces the reboot for a fix that only its changelog names, and perf
 test('all disturbs no guest for a fix that is in use after the upgrade', async () => {
   const { program, show, listReboots, listStops } = await createProgram('restart_for_fixes: all', [tool]);
   await program.runs();
-  assert.match(await show('status'), /pve2 done, 1 package, not rebooted/);
+  assert.match(await show('status --verbose'), /pve2 done, 1 package, not rebooted/);
   assert.deepEqual([listReboots(), listStops()], [[], []]);
 });
 
@@ -123,7 +123,7 @@ test('a planned restart for a fix is dropped if none is set during a pause', asy
   assert.match(await show('status'), /paused/);
   program.config = `${program.config}restart_for_fixes: none\n`;
   await show('resume');
-  assert.match(await show('status'), /3 nodes.* patched/);
+  assert.match(await show('status --verbose'), /3 nodes.* patched/);
   assert.deepEqual(listStops(), []);
 });
 
@@ -140,7 +140,7 @@ test('the plan and the summary count the guests that leave for a reboot that onl
   assert.match(await show('plan'), /moves 2 guests, .* moved with a short restart: ct 120 \(web\), ct 121 \(db\)/);
   await show('run --yes');
   assert.deepEqual(listReboots(), ['pve2']);
-  assert.match(await show('status'), /2 of 2 guests moved/);
+  assert.match(await show('status --verbose'), /2 of 2 guests moved/);
 });
 
 test('a damaged record of fixes keeps a restart due, until the guest has restarted', async () => {
@@ -164,6 +164,6 @@ test('names a service that still runs its old program, but only in the run that 
   const { apt } = program.world.guest(120).inside ?? assert.fail();
   apt.unseen.push(toSimPendingPackage(plain, apt.installed));
   await program.runs();
-  assert.match(await show('status'), /ct 120 \(web\) done, 1 package/);
+  assert.match(await show('status --verbose'), /ct 120 \(web\) done, 1 package/);
   assert.deepEqual([listStops(), listWarnings().length], [[], 1]);
 });

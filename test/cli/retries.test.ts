@@ -31,7 +31,7 @@ test('retries leave out the completed machines, also after a missed one, and the
   });
   assert.deepEqual(await listTurns(site, '04-05 04:00'), ['ct 110 (wiki)', 'pve2']);
   new Repositories(site.program.world).publishSecurityFix('nano', [site.program.world.node('pve3')]);
-  assert.match(await site.type('status'), /still due, without ct 110 \(wiki\), pve1,? (and )?pve3/);
+  assert.match(await site.type('status --verbose'), /still due, without ct 110 \(wiki\), pve1,? (and )?pve3/);
   assert.deepEqual([await listTurns(site, '04-12 04:00'), await listTurns(site, '04-19 12:00')], [[], []]);
   site.program.world.guest(120).lock = undefined;
   await site.advanceTo('04-25 05:00');
@@ -46,7 +46,7 @@ test('patching the remaining node by hand ends the retry and its advice', async 
   const site = await skipRebootOfPve2();
   await site.program.runs(['run', '--service', '--node', 'pve2']);
   await site.advanceTo('04-08 12:00');
-  const status = await site.type('status');
+  const status = await site.type('status --verbose');
   assert.match(status, /^0: .*next run: Sun 2026-05-03 04:00/);
   assert.doesNotMatch(status, /qm unlock|stale:/);
 });
@@ -80,8 +80,8 @@ test('an open problem stops blaming a repository once a refresh has reached it',
   await site.fire('04-05 04:00');
   await site.advanceTo('04-06 12:00');
   assert.match(await site.type('updates pve2 --refresh'), /404/);
-  assert.doesNotMatch(await site.type('status'), /could not be refreshed then/);
+  assert.doesNotMatch(await site.type('status --verbose'), /could not be refreshed then/);
   apt.brokenRepositories.clear();
   await site.type('updates --refresh');
-  assert.match(await site.type('status'), /could not be refreshed then; that has worked since/);
+  assert.match(await site.type('status --verbose'), /could not be refreshed then; that has worked since/);
 });

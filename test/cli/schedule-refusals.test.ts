@@ -53,7 +53,7 @@ function killBeforeRun(program: SimulatedProgram): Promise<void> {
 }
 
 const passDay = ({ clock }: SimulatedProgram) => clock.drive(clock.sleep(86_400_000), 2 * 86_400_000);
-const readStatus = async (program: SimulatedProgram) => (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+const readStatus = async (program: SimulatedProgram) => (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 
 test('a start that is killed before its run has begun is shown, and repeated at once', async () => {
   const program = await createProgram('targets: wiki');

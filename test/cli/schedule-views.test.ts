@@ -116,7 +116,7 @@ test('a nightly schedule of the guests does not hide that the schedule of the no
     [0, 3, 0],
   );
   assert.deepEqual(takeSubjects(), ['not started: no plan is approved for schedule nodes (pve1, nodes)']);
-  const status = await type('status');
+  const status = await type('status --verbose');
   assert.match(
     status,
     /Schedule nightly \(daily 03:00; only guests\) next run: Fri 2026-03-06 03:00 last run: 2026-03-05 03:0\d, nothing to do/,
@@ -180,7 +180,7 @@ test('every view says that a paused run holds up another schedule, until it is c
     'schedule nightly not started: the last run is paused (pve1, nodes)',
   ]);
   assert.match(
-    await type('status'),
+    await type('status --verbose'),
     /Schedule nightly .* held up: no run starts during the paused run of schedule nodes next: to continue it: proxroll resume .* the start was missed/,
   );
   assert.equal((await readMetrics()).get('schedule_held_up{schedule="nightly"}'), 1);
@@ -257,7 +257,7 @@ test('a run that skips a broken guest is no success of its schedule, until the g
   assert.deepEqual([await fireTimer('2026-03-02T03:00'), await fireTimer('2026-03-03T03:00')], [6, 0]);
   await fireTimer('2026-03-03T05:00');
   assert.match(
-    await type('status'),
+    await type('status --verbose'),
     /ct 110 \(wiki\): not patched, .* some packages are only partly installed.* next: on the machine: dpkg.* last run: 2026-03-03 03:0\d, finished last success: none yet/,
   );
   const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
@@ -283,7 +283,7 @@ test('a run whose approved security update has left the repository is no success
   assert.equal(await fireTimer('2026-03-02T03:00'), 0);
   assert.equal((await readSchedules())[0]?.lastSuccessAtMs, undefined);
   assert.match(
-    await type('status'),
+    await type('status --verbose'),
     /ct 110 \(wiki\): not patched, .* an approved security update can no longer be installed.*finished last success: none yet/,
   );
   const { problems } = JSON.parse(await type('status --json')) as { problems: { remedy: string }[] };
@@ -305,7 +305,7 @@ for (const upgrade of ['all', 'command'])
       const { lastRun, lastSuccessAtMs } = (await readSchedules())[0] ?? assert.fail();
       assert.deepEqual([lastRun?.outcome, lastSuccessAtMs], ['finished', undefined]);
     }
-    assert.match(await type('status'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
+    assert.match(await type('status --verbose'), /ct 110 \(wiki\): not patched, .* the update command declined to update \(exit code 75/);
     assert.equal((await readMetrics()).get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-03T03:00'));
     wiki.updateCommand = {};
     await fireTimer('2026-03-04T03:00');
@@ -320,7 +320,7 @@ test('a guest that is stopped or on hold is named, but its schedule does not bec
     await fireTimer('2026-03-02T03:00');
     await fireTimer('2026-03-03T03:00');
     assert.match(
-      await type('status'),
+      await type('status --verbose'),
       new RegExp(`last run: 2026-03-03 03:0\\d, finished left out: ct 110 \\(wiki\\): [\\w ]+ is ${cause}`),
     );
     assert.equal((await readSchedules())[0]?.staleAtMs, toSeconds('2026-03-05T03:00') * 1000);

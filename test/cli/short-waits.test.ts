@@ -110,9 +110,9 @@ test('a pause and a cancellation inspect no machine, and the planned machines ar
 test('status right after a start does not show the previous run', async () => {
   const program = await createProgram();
   await program.calls(['run', '--yes']);
-  assert.match((await program.calls(['status'])).out, /finished/);
+  assert.match((await program.calls(['status', '--verbose'])).out, /finished/);
   program.startsInBackground();
-  const { out, exit } = await program.calls(['status']);
+  const { out, exit } = await program.calls(['status', '--verbose']);
   assert.match(out, /^A run is starting\./);
   assert.doesNotMatch(out, /finished/);
   assert.equal(exit, Exit.ok);

@@ -75,9 +75,9 @@ test('a start that matches no schedule runs nothing, and is reported', async () 
   await site.fireTimer('01T06:00');
   assert.deepEqual(site.begun, []);
   assert.equal(site.messages[0]?.outcome, 'not started: the timer fired on Sun 2026-03-01 06:00, when no schedule was due');
-  assert.match(await site.type('status'), /when no schedule was due/);
+  assert.match(await site.type('status --verbose'), /when no schedule was due/);
   await site.fireTimer('02T04:00');
-  assert.doesNotMatch(await site.type('status'), /when no schedule was due/);
+  assert.doesNotMatch(await site.type('status --verbose'), /when no schedule was due/);
 });
 
 for (const [command, time, windows, expected] of [
@@ -96,7 +96,7 @@ for (const [command, time, windows, expected] of [
     const output = await site.type(command);
     assert.deepEqual(site.begun, expected);
     if (command === 'cancel') assert.match(output, /schedule monthly was due on Sun 2026-03-01 05:00, and that start is dropped/);
-    assert.equal(/the start was missed.*proxroll run --schedule monthly/.test(await site.type('status')), expected.length === 1);
+    assert.equal(/the start was missed.*proxroll run --schedule monthly/.test(await site.type('status --verbose')), expected.length === 1);
   });
 
 test('the end of a power cut finishes the interrupted run, and reports the start that has passed', async () => {
@@ -149,7 +149,7 @@ test('a waiting run outlasts many others, the cancellation of one, and a hold in
   await site.fireTimer('08T05:00');
   assert.equal(site.readWakeMs(), at('15T05:00'));
   site.program.nextStartMs = at('09T04:00');
-  assert.match(await site.type('status'), /Schedule monthly .* continues: Sun 2026-03-15 05:00/);
+  assert.match(await site.type('status --verbose'), /Schedule monthly .* continues: Sun 2026-03-15 05:00/);
   await site.fireTimer(...Array.from({ length: 21 }, (_, index) => `${10 + index}T04:00`));
   assert.deepEqual([site.begun.length, site.countNewKernels()], [23, 1]);
   await site.type('resume --now');
@@ -187,11 +187,11 @@ test("status says why a start was lost, also after another schedule's run", asyn
   await site.waitUntil('01T09:00');
   site.program.disk.files.set('failed-starts', `\n${at('01T05:00:02') / 1000} unknown key rebot\ndamaged\n`);
   const reason = /Schedule monthly.* 2026-03-01 05:00, the start was missed, because the service failed \(unknown key rebot\)/;
-  assert.match(await site.type('status'), reason);
+  assert.match(await site.type('status --verbose'), reason);
   await site.fireTimer('02T04:00');
-  assert.match(await site.type('status'), reason);
+  assert.match(await site.type('status --verbose'), reason);
   await site.type('run --yes --schedule monthly');
-  assert.doesNotMatch(await site.type('status'), /rebot/);
+  assert.doesNotMatch(await site.type('status --verbose'), /rebot/);
 });
 
 test('a run that waits for its window with a migrated guest lets only the schedules without nodes pass', async () => {
@@ -207,13 +207,13 @@ test('a run that waits for its window with a migrated guest lets only the schedu
   await site.waitUntil('01T09:00');
   await site.type('resume');
   assert.match(String(site.messages.at(-1)?.facts.find(({ name }) => name === 'holds up')?.value), /^schedule spare;/);
-  assert.doesNotMatch(await site.type('status'), /Schedule nightly.*held up.*Schedule monthly/);
+  assert.doesNotMatch(await site.type('status --verbose'), /Schedule nightly.*held up.*Schedule monthly/);
   await site.fireTimer('02T04:00', '03T06:00');
   await site.type('run --yes --schedule nightly');
   assert.match(await site.type('run --yes --schedule spare'), /is paused/);
   assert.deepEqual([site.begun, program.world.guest(110).inside?.apt.installed.get('nano')], [['monthly', 'nightly', 'nightly'], '2']);
   assert.match(await site.type('changes'), /vm 120 \(web\) is away from pve2/);
-  assert.match(await site.type('status'), /Schedule spare.*held up:/);
+  assert.match(await site.type('status --verbose'), /Schedule spare.*held up:/);
   await site.fireTimer('08T05:00');
   assert.deepEqual([site.countNewKernels(), program.world.guest(120).node], [1, 'pve2']);
 });
@@ -257,9 +257,9 @@ test('pause keeps the timer from continuing a waiting run, and resume lets it wa
 test('status asks for nothing while a run waits, and calls its schedule stale only after the next window', async () => {
   const site = await createWaitingSite(', timer: approved-plans');
   await site.waitUntil('04T12:00');
-  assert.doesNotMatch(await site.type('status'), /Schedule monthly.*(stale|next:)/);
+  assert.doesNotMatch(await site.type('status --verbose'), /Schedule monthly.*(stale|next:)/);
   await site.waitUntil('10T12:00');
-  const status = await site.type('status');
+  const status = await site.type('status --verbose');
   assert.match(status, /Schedule monthly.*stale: a run should have succeeded by 2026-03-09 05:00/);
   assert.doesNotMatch(status, /run --schedule monthly|03-08/);
 });
@@ -302,12 +302,12 @@ test('status and a refusal promise no date that a hold rules out', async () => {
   const site = await createWaitingSite();
   await site.type('hold --cluster --until 2026-03-10');
   assert.match(
-    await site.type('status'),
+    await site.type('status --verbose'),
     /window, on Sun 2026-03-15 05:00.*03-02 04:00, skipped because of the hold.*continues: Sun 2026-03-15 05:00 next run: Sun 2026-04-05 05:00 last/,
   );
   assert.match(await site.type('run 110 --yes'), /window, on Sun 2026-03-15 05:00/);
   await site.type('hold --cluster');
-  assert.doesNotMatch(await site.type('status'), /continues:|window, on/);
+  assert.doesNotMatch(await site.type('status --verbose'), /continues:|window, on/);
 });
 
 function switchOff({ world }: SimulatedProgram, node: string): () => void {
@@ -325,7 +325,7 @@ for (const count of [1, 0])
     await site.fireTimer('02T04:00', '03T04:00');
     assert.equal(site.messages.filter(({ schedule }) => schedule === 'monthly').length, count);
     assert.equal(
-      /03-01 05:00, the start was missed, because this node or proxroll.timer was off/.test(await site.type('status')),
+      /03-01 05:00, the start was missed, because this node or proxroll.timer was off/.test(await site.type('status --verbose')),
       count === 1,
     );
     assert.deepEqual(site.begun, ['nightly', 'nightly', 'nightly']);

@@ -44,7 +44,7 @@ test('a reboot is not reported, one crash warns, and the second holds the kernel
   crash();
   assert.deepEqual(summarize(await refreshNextDay()), ['unhealthy warning: new: pve3, may have got worse']);
   assert.deepEqual(await refreshNextDay(), []);
-  assert.match(await read('status'), /Updates: pve3 may have got worse on kernel 6\.14\.11-5-pve; /);
+  assert.match(await read('status --verbose'), /Updates: pve3 may have got worse on kernel 6\.14\.11-5-pve; /);
   assert.match(await read('check'), /gone down once without a shutdown/);
   assert.equal((await program.calls(['check'])).exit, 0);
 

@@ -103,7 +103,7 @@ for (const fault of ['fails', 'is stuck'])
       await site.passNights();
     }
     assert.deepEqual([system.apt.installed.get('a3'), guest.snapshots.length, program.log.includes('usb:backup/')], ['2', 2, true]);
-    assert.match((await program.calls(['status'])).out, /copy not deleted.*pvesr status/s);
+    assert.match((await program.calls(['status', '--verbose'])).out, /copy not deleted.*pvesr status/s);
     await site.passNights();
     assert.equal(guest.snapshots.length, fault === 'fails' ? 2 : 0);
   });

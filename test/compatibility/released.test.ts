@@ -95,7 +95,7 @@ for (const release of readdirSync(folder)) {
       await service.calls(['resume', '--accept', 'pve4/failed-kernel/6.17.4-2-pve']);
       assert.equal(await service.ends(), Exit.ok);
     }
-    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`, 'm'));
+    assert.match((await outputOf('status', '--verbose')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`, 'm'));
   });
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))

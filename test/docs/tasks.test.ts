@@ -198,7 +198,8 @@ testTask('Patch all containers and their applications', {
       assert.deepEqual(listOutdatedContainers(world), ['media']);
       assert.equal(isRunningService(world, 121, 'jellyfin.service'), false, 'nothing is restored');
       const backup = world.backups.all.find(({ vmid, owner }) => vmid === 121 && owner === 'proxroll') ?? assert.fail('no backup');
-      const status = await reader.type('proxroll status', 6);
+      assert.match(await reader.type('proxroll status', 6), /restore its backup .* proxroll updates 121/);
+      const status = await reader.type('proxroll updates 121');
       assert.ok(status.includes(`pct restore NEW_VMID ${world.backups.getVolid(backup)} --storage local-zfs`), status);
       assert.doesNotMatch(status, /--force/);
       assert.deepEqual(
@@ -239,7 +240,7 @@ testTask('Patch containers nightly, and nodes by hand', {
     assert.deepEqual(await passNight(), { exit: 0, sent: [] });
     const [, status = ''] = await reader.follow(3);
     assert.equal(world.node('pve2').runningKernel, newKernel);
-    assert.match(status, /Schedule nightly .* next run: Wed 2026-03-04 03:00 last run: 2026-03-03 03:0\d, nothing to do/);
+    assert.match(status, /last run ended at 03:0\d: nothing to do.* Schedule nightly is next due on Wed 2026-03-04 03:00/);
   },
   failures: {
     async 'when the run of the nodes pauses'(start) {
@@ -255,7 +256,7 @@ testTask('Patch containers nightly, and nodes by hand', {
       await reader.type('proxroll resume');
       // Resuming does not accept the kernel's fault.
       const afterwards = await reader.type('proxroll status', 6);
-      assert.match(afterwards, /Open problem of pve2: got worse/);
+      assert.match(afterwards, /pve2 has got worse/);
       assert.doesNotMatch(afterwards, /held up/);
       assert.equal((await passNight()).exit, 0);
       assert.deepEqual(countPendingIn(world, 110, 111), [0, 0]);

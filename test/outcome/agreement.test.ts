@@ -139,7 +139,7 @@ const statusWords: Partial<Record<MachineOutcome, RegExp>> = {
 };
 
 async function checkStatusText(program: SimulatedProgram, machines: readonly NamedMachineOutcome[]): Promise<void> {
-  const rows = (await program.calls(['status'])).out.replaceAll(/\n {3,}/g, ' ').split('\n');
+  const rows = (await program.calls(['status', '--verbose'])).out.replaceAll(/\n {3,}/g, ' ').split('\n');
   for (const { name, outcome } of machines) {
     const row = rows.find((line) => line.startsWith(`  ${name}  `)) ?? '';
     if (

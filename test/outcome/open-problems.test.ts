@@ -11,10 +11,10 @@ const { program } = await createSiteWithFourProblems();
 const causes = ['sonarr.service has failed', 'toomanyrequests', 'mariadb.service has failed', '99 % full'];
 const count = (text: string, phrase: string): number => text.replaceAll(/\s+/g, ' ').split(phrase).length - 1;
 
-test('status begins with four problems, names each once, and fits into 40 lines', async () => {
+test('status begins with the verdict and four problems, names each once, and fits into 40 lines', async () => {
   const { out, exit } = await program.calls(['status']);
   assert.equal(exit, 6);
-  assert.match(out, /^Open problem of ct 200 \(sonarr\): needs repair/);
+  assert.match(out, /^4 machines need attention\..*\n\nsonarr is down after its update/);
   assert.deepEqual(
     causes.map((cause) => count(out, cause)),
     [1, 1, 1, 1],
@@ -86,7 +86,7 @@ test('status names a doubt once, and an open page drops it when it is accepted',
   context.after(() => page.close());
   assert.equal(count((await page.get('/')).body, 'no longer exists'), 1);
   const { out: answer } = await site.program.calls(['updates', '110', '--accept']);
-  const { out: after } = await site.program.calls(['status']);
+  const { out: after } = await site.program.calls(['status', '--verbose']);
   assert.deepEqual(
     [count(answer, 'snapshot: keep'), count(after, '--accept'), count(after, 'left out'), count(after, 'no longer open')],
     [1, 0, 0, 1],
@@ -125,6 +125,6 @@ test('status does not fail for a schedule that a hold has made stale, even after
   site.program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
   site.program.nextStartMs = Date.UTC(2026, 2, 6, 3);
   const { out, exit } = await site.program.calls(['status']);
-  assert.match(out, /stale:/);
+  assert.match(out, /It has fallen behind/);
   assert.equal(exit, 0);
 });

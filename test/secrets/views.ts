@@ -18,6 +18,7 @@ export async function readCommandViews(program: SimulatedProgram, commands: read
 }
 
 export const recordCommands: readonly string[] = [
+  'status --verbose',
   ...['status', 'changes', 'report', 'history', 'history --machines', 'history show latest'].flatMap((command) => [
     command,
     `${command} --json`,

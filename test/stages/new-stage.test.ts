@@ -26,7 +26,7 @@ test('shows the machines of a new stage in plan, status, report, history and met
   assert.deepEqual([...bulbs.values()], ['new', 'new']);
   assert.match(service.log, /^<6>hall: replace\b/m);
   const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
-  assert.match(await outputOf('status'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
+  assert.match(await outputOf('status', '--verbose'), /^ {2}hall +done, a new bulb, \d+ ms$/m);
   assert.match(await outputOf('report'), /3 nodes and 2 machines patched in .*\n[^]*^ {2}hall +done +a new bulb +a new bulb/m);
   assert.match(await outputOf('history', 'node', 'cellar'), /^cellar was last patched /);
   assert.match(
@@ -43,7 +43,7 @@ test('continues after a machine fails, and names that machine in every output', 
   assert.equal(bulbs.get('hall'), 'new');
   const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
   assert.match(
-    await outputOf('status'),
+    await outputOf('status', '--verbose'),
     /attic: update failed.*\n +seen: it does not light \(it is dark\)\n +next: look at attic$[^]*^ {2}attic +failed/m,
   );
   assert.match(await outputOf('report'), /^Not done\n {2}attic +attic does not light/m);

@@ -107,6 +107,7 @@ export async function patchAndReadViews({ world, config }: Site, { shell = {}, h
   await program.runs();
   for (const command of addJson(['status', 'report', 'updates', 'history', 'history --machines', 'history show latest', 'changes']))
     await read(command);
+  await read('status --verbose');
   await read('report --html');
   return {
     ...views,

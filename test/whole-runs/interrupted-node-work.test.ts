@@ -15,11 +15,11 @@ test('a storage client that a cancellation leaves stopped is an open problem unt
   assert.deepEqual(listPauses(), ['undo.failed']);
   await type('cancel');
   await until(11);
-  const { output } = await type('status');
+  const { output } = await type('status --verbose');
   assert.match(output.replaceAll(/\s+/g, ' '), /problem of vm 101 \(media\): needs repair.*first make sure that vm 100.*qm start 101/);
   void world.guests.start(world.guest(101), world.node('pve3'));
   await until(12);
-  assert.doesNotMatch((await type('status')).output, /problem of vm 101/);
+  assert.doesNotMatch((await type('status --verbose')).output, /problem of vm 101/);
 });
 
 for (const [step, rebooted] of [
@@ -40,7 +40,7 @@ for (const [step, rebooted] of [
       if (event.type === 'step.started' && event.step === `pve/pve2/${step}`) world.boot.cutPower(world.node('pve4'), 'power', false);
     };
     await until(10);
-    const { output } = await type('status');
+    const { output } = await type('status --verbose');
     assert.deepEqual([listPauses(), listUnfixed(), world.guest(120).node], [[], [111], 'pve2'], output);
     assert.deepEqual(
       world.nodes.flatMap(({ name, runningKernel }) => (runningKernel === newKernel ? name : [])),

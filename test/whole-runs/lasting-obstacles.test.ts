@@ -37,7 +37,7 @@ for (const ending of ['started', 'accepted'])
     });
     assert.deepEqual(await passNight('04-05'), { down: [120], problems: ['vm 120 (win) damage', 'pve2 unpatched'] });
     assert.equal(listMessages().at(-1), 'problems error');
-    assert.match(await site.type('status'), /^6: Open problem of vm 120 \(win\): needs repair.*start it, on pve2: qm start 120/);
+    assert.match(await site.type('status --verbose'), /^6: Open problem of vm 120 \(win\): needs repair.*start it, on pve2: qm start 120/);
     assert.deepEqual(await passNight('04-06'), { down: ['pve2'], problems: ['vm 120 (win) damage'] });
     assert.equal(program.world.guest(120).status, 'stopped');
     if (ending === 'started') await program.clock.drive(program.world.execute(program.world.node('pve2'), ['qm', 'start', '120']));
@@ -92,7 +92,7 @@ test('the failing hook of a node skips only that node, and a hold does not resol
   assert.deepEqual(await passNight('04-05'), { down: ['pve3'], problems: ['pve2 unpatched'] });
   await passNight('04-06');
   assert.deepEqual(listMessages(), []);
-  assert.match(await site.type('status'), /last run: 2026-04-06/);
+  assert.match(await site.type('status --verbose'), /last run: 2026-04-06/);
   assert.match(await site.type('hold pve2'), /^0: /);
   assert.deepEqual(await passNight('04-12'), { down: [], problems: ['pve2 unpatched'] });
 });
@@ -123,5 +123,5 @@ test('a run that leaves the nodes to a paused one is no success, and no news', a
   program.world.node('pve2').apt.failing.add('qemu-server');
   await passNight('04-05');
   assert.deepEqual([(await passNight('04-06')).problems, listMessages()], [[], []]);
-  assert.match(await site.type('status'), /finished last success: none yet/);
+  assert.match(await site.type('status --verbose'), /finished last success: none yet/);
 });

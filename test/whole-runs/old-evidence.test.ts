@@ -20,7 +20,7 @@ async function installSlowNode(bootMinutes: number, settings = '', guests = {}) 
   return {
     ...site,
     listBoots: () => site.world.nodes.map(({ boots }) => boots),
-    readStatus: async () => (await site.type('status')).output.replaceAll(/\s+/g, ' '),
+    readStatus: async () => (await site.type('status --verbose')).output.replaceAll(/\s+/g, ' '),
   };
 }
 
@@ -108,5 +108,5 @@ test('the advice for a slow shutdown raises the timeout and keeps the start orde
   const guests = { 201: { name: 'accounts', on: 'pve1', shutdownMs: 60 * 60_000, config: { startup: 'order=2,up=30' } } };
   const { until, type } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, 'guests.policy: { 201: shutdown }', weekly);
   await until(10, '05:00');
-  assert.match((await type('status')).output, /qm set 201 --startup order=2,up=30,down=600/);
+  assert.match((await type('status --verbose')).output, /qm set 201 --startup order=2,up=30,down=600/);
 });

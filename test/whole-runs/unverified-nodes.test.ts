@@ -67,7 +67,7 @@ for (const ending of ['repaired', 'accepted'])
     world.node('pve2').apt.states.clear();
     program.config = program.config.replace('schedule: daily 04:00', 'schedules.one: { schedule: [daily 04:00], targets: [pve1] }');
     await until(11);
-    const { output } = await type('status');
+    const { output } = await type('status --verbose');
     assert.equal(isPatched('pve1'), false, output);
     assert.match(output.replaceAll(/\s+/g, ' '), /pve2 got worse after its update: storage scratch is not available/);
     if (ending === 'repaired') world.node('pve2').missingStorages.clear();

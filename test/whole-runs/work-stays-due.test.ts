@@ -53,9 +53,9 @@ for (const patch of ['', 'guests.patch: { type:ct: true }\n'])
       ['finished warning'],
     );
     assert.match(JSON.stringify(messages[0]?.facts), /missed a scheduled start.*proxroll run --schedule monthly --now/);
-    assert.match((await type('status')).output, /problem of pve2: not patched/);
+    assert.match((await type('status --verbose')).output, /problem of pve2: not patched/);
     await until(20);
-    assert.doesNotMatch((await type('status')).output, /problem of|updates? pending/);
+    assert.doesNotMatch((await type('status --verbose')).output, /problem of|updates? pending/);
   });
 
 test('a monthly schedule asks a VM that ignores its shutdown once a week, and leaves the other guests running', async () => {
@@ -96,7 +96,7 @@ test('a container that has arrived since the approval costs only the reboot of i
   await until(17);
   assert.deepEqual([world.node('pve2').runningKernel, world.node('pve3').runningKernel, stopped], [oldKernel, newKernel, []]);
   assert.match(notice, /the timer skips the drain and reboot of pve2: the approved plan does not .*ct 110/);
-  assert.match((await type('status')).output, /problem of pve2: not patched/);
+  assert.match((await type('status --verbose')).output, /problem of pve2: not patched/);
   await type('approve --yes --schedule monthly');
   await until(24);
   assert.equal(world.node('pve2').runningKernel, newKernel);

@@ -6,17 +6,23 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   clusterHoldPath,
   divideHoldPeriods,
+  findActiveHold,
+  findFirstUnheldMs,
   formatHoldFile,
   formatHoldPeriods,
   maxHoldFileBytes,
   nodeHoldPath,
   parseHoldPeriods,
+  type HoldPath,
   type HoldRequest,
 } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { readClusterHold } from '../../engine/turn-permission/cluster-hold.ts';
 import { readLatestAndUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { readCurrentHolds } from '../../stages/pve/discovery/nodes/holds.ts';
+import { updateStoredInventory } from '../../inventory/save.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import { ignoreDiskFullError } from '../../ports/store.ts';
 import type { CliActions } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { findHoldMachine, type HoldMachine } from './hold-target.ts';
@@ -45,7 +51,28 @@ export function createHoldActions(
 
   async function changeHold(node: string | undefined, change: HoldRequest | 'release'): Promise<void> {
     const hostShell = await findMachine(node);
-    const path = node === undefined ? clusterHoldPath : nodeHoldPath;
+    await writeHold(hostShell, node === undefined ? clusterHoldPath : nodeHoldPath, change);
+    if (hostShell.vmid !== undefined) await recordGuestHold(hostShell);
+  }
+
+  /** `status` takes the holds of guests from the inventory, and must not wait for its next refresh. */
+  async function recordGuestHold(guest: HoldMachine): Promise<void> {
+    const file = findActiveHold(await runQuery(guest, holdFilesQuery(guest.paths)), clock.now());
+    const untilMs = file === 'none' ? Infinity : findFirstUnheldMs({ ...file, known: true }, clock.now(), (ms) => ms);
+    const hold = file === 'none' ? undefined : { path: file.path, ...(Number.isFinite(untilMs) ? { untilMs } : {}) };
+    const update = ({ hold: earlier, ...row }: InventoryRow): InventoryRow => ({
+      ...row,
+      ...omitUndefined({ hold: hold ?? (earlier?.node === undefined ? undefined : earlier) }),
+    });
+    await ignoreDiskFullError(
+      updateStoredInventory(runtime.ports, (stored) => ({
+        ...stored,
+        rows: stored.rows.map((row) => (row.vmid === guest.vmid ? update(row) : row)),
+      })),
+    );
+  }
+
+  async function writeHold(hostShell: HoldMachine, path: HoldPath, change: HoldRequest | 'release'): Promise<void> {
     if (change !== 'release' && !hostShell.paths.includes(path))
       throw new CommandRefusedError(
         `${hostShell.host.name} was not put on hold: runs would ignore the hold file`,

@@ -22,6 +22,7 @@ import { suggestGuestAccessFix } from '../../stages/os-patching/inspection/guest
 export interface HoldMachine extends HostShell {
   /** The hold files that runs look for on this machine. */
   readonly paths: readonly string[];
+  readonly vmid?: number;
 }
 
 /** @throws CommandRefusedError unless the name means a node, or one running guest. */
@@ -61,7 +62,7 @@ async function findGuest(name: string, runtime: Runtime): Promise<HoldMachine> {
   await assertGuestAnswers(guest, hostShell);
   const target = listInventoryTargets(cluster, config).find(({ row }) => row.vmid === guest.vmid);
   const ownPaths = target?.kind === 'machine' ? target.machine.settings.hold_paths : undefined;
-  return { ...hostShell, paths: ownPaths ?? config.hold_paths };
+  return { ...hostShell, vmid: guest.vmid, paths: ownPaths ?? config.hold_paths };
 }
 
 async function assertGuestAnswers(guest: GuestFacts, hostShell: HostShell): Promise<void> {

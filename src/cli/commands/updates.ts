@@ -12,6 +12,7 @@ import type { CliSession } from '../session.ts';
 import { cveSearchOutput, inventoryOutput } from '../json/inventory.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatOpenProblems } from '../../report/status/open-problems.ts';
+import { formatProblemList } from '../../report/status/problem-list.ts';
 import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { readTimerOutlook } from '../service/timer-outlook.ts';
@@ -59,7 +60,11 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         (problem) => name === undefined || matchesProblemName(problem, name) || rows.some((row) => isProblemOfRow(problem, row)),
       );
       if (!json && cve === undefined && problems.length > 0) {
-        session.print(formatOpenProblems(problems, nowMs, options));
+        session.print(
+          name === undefined
+            ? `${formatProblemList(problems, nowMs, options).join('\n\n')}\n\n`
+            : formatOpenProblems(problems, nowMs, options),
+        );
         // A certificate or a network device has no row.
         if (stored.known && rows.length === 0) return;
       }

@@ -1,5 +1,9 @@
 /** Formats a hold for the terminal. */
-import { describeHold, formatReleaseHoldHint, type HoldStatus } from '../../model/holds-and-freezes/holds-and-freezes.ts';
+import { describeHold, formatReleaseHoldHint, nodeHoldPath, type HoldStatus } from '../../model/holds-and-freezes/holds-and-freezes.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+import { getShortName } from './problem-text.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 
@@ -7,4 +11,15 @@ import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 export function formatHoldBlock(hold: HoldStatus, { width }: TextOutputOptions): string {
   const hint = hold.known ? wrapWithIndent('  ', formatReleaseHoldHint(hold.node, hold.path), width) : [];
   return [...wrapText(describeHold(hold), width), ...hint].join('\n');
+}
+
+/** Lists the holds inside guests and other machines. They come from the inventory, because asking each machine would take too long. */
+export function formatGuestHolds(rows: readonly InventoryRow[], nowMs: number, { width }: TextOutputOptions): readonly string[] {
+  return rows.flatMap(({ kind, title, vmid, hold }) => {
+    if (kind === 'node' || hold === undefined || hold.node !== undefined || (hold.untilMs ?? Infinity) <= nowMs) return [];
+    const end = hold.untilMs === undefined ? 'with no end' : `until ${formatDateTime(hold.untilMs)}`;
+    const release =
+      vmid !== undefined && hold.path === nodeHoldPath ? rich`run: ${cmd`proxroll unhold ${vmid}`}` : `delete its file ${hold.path}.`;
+    return wrapText(rich`${getShortName(title)} is on hold ${end}. To release it, ${release}`, width);
+  });
 }

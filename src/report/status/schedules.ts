@@ -1,4 +1,5 @@
 /** Describes the state of each schedule. `proxroll status` prints these phrases, and the web UI shows them. */
+import { enableTimerCommand } from '../../config/schedule-checks.ts';
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import {
   describeHoldingRun,
@@ -101,10 +102,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
     problems.push({
       kind: 'stale',
       text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
-      advice:
-        problems.length > 0 || hasFault || status.isRetry === true || lastRun?.outcome === 'paused'
-          ? ''
-          : rich`to catch up: ${cmd`proxroll run${formatScheduleOption(name)}`}`,
+      advice: problems.length > 0 || hasFault || status.isRetry === true || lastRun?.outcome === 'paused' ? '' : adviseCatchingUp(status),
     });
   return [
     ...problems,
@@ -113,6 +111,11 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
       unpatched.filter(({ preventsSuccess }) => !preventsSuccess),
     ),
   ];
+}
+
+function adviseCatchingUp({ name, nextRunAtMs }: ScheduleStatus): RichText {
+  const catchUp = rich`to catch up: ${cmd`proxroll run${formatScheduleOption(name)}`}`;
+  return nextRunAtMs === undefined ? rich`make sure that the timer is on: ${enableTimerCommand}; ${catchUp}` : catchUp;
 }
 
 /** Gives each of the first reasons with the machines that share it, and only the names of the remaining machines. */

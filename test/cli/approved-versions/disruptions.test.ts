@@ -91,14 +91,14 @@ test('leaves out a guest that was added to the configuration', async () => {
   const program = await approvePlan(world);
   program.config += 'guests.patch: { 202: web }';
   await assertOnlyGuestIsLeftOut(program, 'the approved plan does not patch it');
-  assert.doesNotMatch((await program.calls(['status'])).out, /problem of ct 202/);
+  assert.doesNotMatch((await program.calls(['status', '--verbose'])).out, /problem of ct 202/);
 });
 
 test('leaves out a guest that has lost its snapshot, and opens a problem', async () => {
   const program = await approvePlan(world, 'guests.patch: { 202: { name: web, snapshot: true } }');
   program.config = program.config.replace('snapshot: true', 'snapshot: false');
   await assertOnlyGuestIsLeftOut(program, 'no longer gets a snapshot');
-  assert.match((await program.calls(['status'])).out, /problem of ct 202/);
+  assert.match((await program.calls(['status', '--verbose'])).out, /problem of ct 202/);
 });
 
 test('leaves out a guest that the approved plan had to skip', async () => {

@@ -42,7 +42,7 @@ for (const [old, edited, reason] of [
 
 test('status shows the approval and the last run of the only schedule', async () => {
   const program = await approvePlan(world, 'time_zone: UTC\nschedule: mon 04:00');
-  const readStatus = async () => (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  const readStatus = async () => (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
   program.nextStartMs = Date.parse('2026-03-02T04:00Z');
   assert.match(await readStatus(), /Schedule default \(mon 04:00\) .*last run: none yet approval: plan [0-9a-f]{12}/);
   await program.clock.pass(program.nextStartMs - program.clock.now());

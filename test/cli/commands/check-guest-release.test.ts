@@ -221,7 +221,7 @@ for (const [line, isAdvised] of [
       { settings: "{ update: 'recipe:community-scripts' }" },
     );
     await program.runs();
-    assert.equal((await program.calls(['status'])).out.includes('proxroll check 110 --release 13'), isAdvised);
+    assert.equal((await program.calls(['status', '--verbose'])).out.includes('proxroll check 110 --release 13'), isAdvised);
   });
 
 test('neither the refresh nor the next run takes the new release for damage', async () => {

@@ -52,7 +52,7 @@ test('a rejected update is shown with its CVEs, and its machine is never up to d
   assert.match(await text('plan'), note);
   assert.equal(await program.runs(['run', '--service']), Exit.ok);
   assert.deepEqual([installed('pve-qemu-kvm'), installed('bash')], ['10.0.2-4', '5.2.37-3']);
-  for (const command of ['status', 'report', 'plan', 'updates']) assert.match(await text(command), note, command);
+  for (const command of ['status --verbose', 'report', 'plan', 'updates']) assert.match(await text(...command.split(' ')), note, command);
   assert.match(await text('why-not', 'pve2'), /proxroll reject/);
   assert.match(
     await text('updates', 'pve2'),

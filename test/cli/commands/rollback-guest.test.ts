@@ -37,12 +37,12 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
     await call('rollback wiki --dry-run', 0),
     /libexpat1 from 2.7.1-2\+deb13u1 back to 2.7.1-2.* since 2026-03-02 03:00 UTC \(5 h/,
   );
-  assert.match(await call('status'), /proxroll rollback 110 --snapshot proxroll-\S+ .*pct rollback 110/);
+  assert.match(await call('status --verbose'), /proxroll rollback 110 --snapshot proxroll-\S+ .*pct rollback 110/);
   assert.match(await call('rollback wiki', 0, 'n'), /its present state cannot be saved.*Nothing was started/);
   assert.equal(hasUpdate(), true);
   assert.match(await call('rollback wiki', 0, 'y'), /ct 110 \(wiki\) rolled back to its snapshot from 2026-03-02 03:00 UTC/);
   assert.deepEqual([guest.up, hasUpdate(), guest.snapshots], [true, false, []]);
-  const status = await call('status');
+  const status = await call('status --verbose');
   assert.doesNotMatch(status, /needs repair/);
   assert.match(status, /Open problem.*lacks security fixes since a requested rollback of libexpat1/);
   assert.match(await call('rollback wiki --yes', 3), /has already been taken back/);
@@ -90,7 +90,7 @@ test('discards nothing if it is cancelled during the shutdown', async () => {
   };
   await call('rollback wiki --yes');
   assert.deepEqual([guest.up, hasUpdate(), guest.snapshots.length], [true, true, 1]);
-  assert.doesNotMatch(await call('status'), /Open problem/);
+  assert.doesNotMatch(await call('status --verbose'), /Open problem/);
 });
 
 test('follows a guest that has moved and has a new name, and keeps its hold', async () => {
@@ -185,13 +185,13 @@ for (const ending of ['rollback wiki --yes', 'updates wiki --accept', 'updates -
     const { site, guest, call } = await patchOvernight('snapshot: true, backup: usb', { storage: 'zfs' }, false);
     guest.backupFaults.push('fails');
     await call('rollback wiki --yes', 6);
-    assert.doesNotMatch(await call('status', 6), /no longer open/);
+    assert.doesNotMatch(await call('status --verbose', 6), /no longer open/);
     for (let night = 0; night < 3; night++) site.skipNight();
     await site.passNights();
     await call('updates --refresh');
     assert.equal(guest.snapshots.length, 1);
-    assert.match(await call('status'), /may be broken.*was not rolled back.*--accept.*proxroll rollback 110 --snapshot/);
+    assert.match(await call('status --verbose'), /may be broken.*was not rolled back.*--accept.*proxroll rollback 110 --snapshot/);
     if (ending === 'updates --refresh') guest.snapshots = [];
     await call(ending);
-    assert.doesNotMatch(await call('status'), /may be broken/);
+    assert.doesNotMatch(await call('status --verbose'), /may be broken/);
   });

@@ -100,7 +100,7 @@ test('limits "nothing to do" to the target', async () => {
   assert.equal(await program.runs(['run', '--service', 'current']), 0);
   for (const argv of [['check', 'current'], ['plan', 'current'], ['history'], ['report']])
     assert.match(toOneLine((await program.calls([...argv, '--json'])).out), /"requested": ?\[ ?"current" ?\]/);
-  assert.match((await program.calls(['status'])).out, /nothing to do \(only current\)/i);
+  assert.match((await program.calls(['status', '--verbose'])).out, /nothing to do \(only current\)/i);
 });
 
 test('plans the devices of a controller only if it is a target', async () => {

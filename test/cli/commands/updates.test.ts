@@ -90,7 +90,7 @@ test('reports unknown before the first refresh, and up to date after it', async 
   await program.calls(['updates', '--refresh']);
   const summary = /Updates: 4 machines up to date\. Checked 1 min ago\. Not checked: 1 not enrolled\./;
   assert.match(await readOutput(program, 'updates'), summary);
-  assert.match(await readOutput(program, 'status'), summary);
+  assert.match(await readOutput(program, 'status', '--verbose'), summary);
 });
 
 test('refreshes the package lists of enrolled machines, and never enters a guest that is not enrolled', async () => {
@@ -201,7 +201,10 @@ test('replaces a damaged inventory after a run, and finds the time of the last p
   const program = await createCluster();
   const store = program.disk.open();
   await program.clock.drive(store.write('inventory/inventory.json', '{"version":1,"rows":['), dayMs);
-  assert.match(await readOutput(program, 'status'), /Updates: unknown, because the update inventory is damaged \(it is not valid JSON\)/);
+  assert.match(
+    await readOutput(program, 'status', '--verbose'),
+    /Updates: unknown, because the update inventory is damaged \(it is not valid JSON\)/,
+  );
   publishPackages(getWebGuest(program), [openssl]);
   assert.equal(await program.runs(), Exit.ok);
   assert.match(await readOutput(program, 'updates'), /ct 110 \(web\) up to date 0 0 Debian 13 2026-03-01/);

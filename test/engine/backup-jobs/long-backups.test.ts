@@ -31,7 +31,7 @@ function listPatched({ program }: NightlySite): readonly number[] {
 }
 
 async function readStatus({ program }: NightlySite): Promise<string> {
-  return (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  return (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
 }
 
 test('a backup that fills the window costs only its guest, and is reported once', async () => {

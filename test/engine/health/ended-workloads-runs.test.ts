@@ -24,7 +24,7 @@ function createServer(restartsFor: readonly ('update' | 'node')[], patch = 'type
 }
 
 async function print(program: SimulatedProgram, command: string): Promise<string> {
-  const { out, err } = await program.calls([command]);
+  const { out, err } = await program.calls(command.split(' '));
   return `${out} ${err}`.replaceAll(/\s+/g, ' ');
 }
 
@@ -38,7 +38,7 @@ for (const causes of [['update'], ['node'], ['update', 'node']] as const)
     const ended = /: service bot.service is not running; container recipes is not running[; ]/g;
     assert.match(await print(program, 'rehearse'), ended);
     assert.equal(await program.runs(), 0);
-    assert.equal((await print(program, 'status')).match(ended)?.length, 1);
+    assert.equal((await print(program, 'status --verbose')).match(ended)?.length, 1);
   });
 
 test('does not look into a guest that is not enrolled, or that does not restart', async () => {
@@ -59,5 +59,5 @@ for (const isOld of [false, true])
     await program.clock.pass(5000);
     await program.runs();
     assert.equal(world.node('pve1').apt.installed.get('cron'), isOld ? '2' : '1');
-    assert.equal((await print(program, 'status')).includes('cron.service on pve2 keeps crashing'), !isOld);
+    assert.equal((await print(program, 'status --verbose')).includes('cron.service on pve2 keeps crashing'), !isOld);
   });

@@ -90,7 +90,7 @@ for (const command of ['resume --now', 'cancel'])
     apt.repair();
     await type(command);
     await until(13);
-    assert.match((await type('status')).output, /open problem[^]*sync-data\.service has failed/i);
+    assert.match((await type('status --verbose')).output, /open problem[^]*sync-data\.service has failed/i);
   });
 
 test('pause stops the runs that would pass a paused one, until that is cancelled', async () => {

@@ -79,11 +79,14 @@ class BrokenGuestInvariant {
   async #checkCommands({ vmid, title, name }: SimGuest): Promise<void> {
     const status = await this.call(['status']);
     const updates = await this.call(['updates', String(vmid)]);
-    assert.ok(status.out.includes(`Open problem of ${title}`), `${title} is broken, but status shows no problem:\n${status.out}`);
+    assert.ok(
+      new RegExp(`\\(guest\\s${vmid},\\ssince|The\\s+same\\s+goes[^.]*\\b${name}\\b`).test(status.out),
+      `${title} is broken, but status shows no problem:\n${status.out}`,
+    );
     assert.ok(status.exit !== 0 || status.out.includes('no longer watched'), `${title} is broken, but status exits with 0:\n${status.out}`);
     assert.doesNotMatch(
       status.out,
-      /machines? up to date\.(?![^]*not\s+enrolled)/,
+      /^(?!.*checked machine).*(up to date|(none|No machine) needs attention)/,
       `${title} is broken, but status calls all machines up to date`,
     );
     assert.ok(

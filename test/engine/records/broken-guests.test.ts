@@ -77,7 +77,7 @@ test('a broken guest keeps its good backup while it is excluded, and afterwards'
   program.config = config.replace('{ type:ct:', '{ media: never, type:ct:');
   await program.calls(['updates', '--refresh']);
   await site.fireTimer(3);
-  const { out, exit } = await program.calls(['status']);
+  const { out, exit } = await program.calls(['status', '--verbose']);
   program.config = config;
   for (const day of [4, 6]) await site.patchAgain(day);
   assert.deepEqual(site.listBackupDays(), [2, 6]);

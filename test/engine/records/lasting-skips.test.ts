@@ -26,16 +26,16 @@ async function passDays(site: NightlySite, count: number, beforeRefresh?: () => 
 test('a security schedule leaves Alpine to the schedule that installs all updates', async () => {
   const site = await NightlySite.create(alpine, `${patchAll}\n${monthly}`, securityOnly);
   assert.deepEqual(await passDays(site, 2), []);
-  assert.match(await type(site, 'status'), /left out: ct 110 \(wiki\): apk .* waits for the schedule monthly/);
+  assert.match(await type(site, 'status --verbose'), /left out: ct 110 \(wiki\): apk .* waits for the schedule monthly/);
 });
 
 test('Alpine is one lasting problem until a schedule installs all of its updates', async () => {
   const site = await NightlySite.create(alpine, `${patchAll}\nschedules.hosts: { schedule: sun 05:00, stages: nodes }`, securityOnly);
   assert.deepEqual(await passDays(site, 2), ['finished warning']);
-  assert.match(await type(site, 'status'), /Open problem of ct 110.* next: include it in a schedule with upgrade: full/);
+  assert.match(await type(site, 'status --verbose'), /Open problem of ct 110.* next: include it in a schedule with upgrade: full/);
   site.program.config += monthly;
   await site.passNights();
-  assert.doesNotMatch(await type(site, 'status'), /Open problem/);
+  assert.doesNotMatch(await type(site, 'status --verbose'), /Open problem/);
 });
 
 for (const config of [`upgrade: security\n${patchAll}`, 'guests.patch: { type:ct: { upgrade: security } }'])
@@ -58,7 +58,7 @@ test('a skip that returns after a refresh has ended it stays open until a run su
   assert.deepEqual(await skipOnlyAtNight(), ['finished warning']);
   assert.deepEqual(await skipOnlyAtNight(), []);
   await passDays(site, 1);
-  assert.doesNotMatch(await type(site, 'status'), /Open problem/);
+  assert.doesNotMatch(await type(site, 'status --verbose'), /Open problem/);
   assert.deepEqual(await skipOnlyAtNight(), ['finished warning', 'problems info']);
 });
 
@@ -80,7 +80,7 @@ test('an empty group among the targets is no problem, unless it looks mistyped',
     'targets: [type:ct, type:vm, pool:linux]',
   );
   assert.deepEqual(await passDays(site, 3), []);
-  const status = await type(site, 'status');
+  const status = await type(site, 'status --verbose');
   assert.match(status, /left out: target pool:linux/);
   assert.doesNotMatch(status, /Open problem|stale|target type:vm/);
   assert.doesNotMatch(await type(site, 'check'), /type:vm/);
@@ -96,7 +96,10 @@ test('status names guests together only if they are left out for the same reason
   };
   const site = await NightlySite.create(guests, 'guests.patch: { type:ct: true, tag:frozen: never }');
   await site.passNights();
-  assert.match(await type(site, 'status'), /does not select it; also ct 112 \(older\) left out: ct 110 \(wiki\): it runs Arch Linux/);
+  assert.match(
+    await type(site, 'status --verbose'),
+    /does not select it; also ct 112 \(older\) left out: ct 110 \(wiki\): it runs Arch Linux/,
+  );
 });
 
 test('a node that may not reboot stays one problem while it gets further fixes', async () => {
@@ -107,5 +110,5 @@ test('a node that may not reboot stays one problem while it gets further fixes',
   publishPackages(node, [securityFix]);
   await site.passNights();
   assert.equal(node.apt.installed.get('libexpat1'), '2.7.1-2+deb13u1');
-  assert.match(await type(site, 'status'), /pve1: not patched, since 2026-03-02/);
+  assert.match(await type(site, 'status --verbose'), /pve1: not patched, since 2026-03-02/);
 });

@@ -83,7 +83,7 @@ for (const [config, kind] of [
     takeMessages(site);
     await site.passNights(2);
     assert.deepEqual(takeMessages(site), kind === undefined ? [] : ['3 finished warning']);
-    const status = (await site.program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+    const status = (await site.program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
     assert.match(status, kind === undefined ? /wait for schedule default, which reboots it/ : /Open problem of pve1: not patched/);
   });
 

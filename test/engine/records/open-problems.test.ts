@@ -27,7 +27,7 @@ test('status and the metrics show damage with its age and remedy until a refresh
   const site = await breakMedia();
   const { program } = site;
   await site.passNights(3);
-  const { exit, out } = await program.calls(['status']);
+  const { exit, out } = await program.calls(['status', '--verbose']);
   assert.equal(exit, 6);
   assert.match(
     out.replaceAll(/\s+/g, ' '),
@@ -79,12 +79,12 @@ test('status exits with 6 after a failed node upgrade is cancelled, until a run 
   assert.equal(await program.runs(), 4);
   await program.calls(['cancel']);
   await program.calls(['updates', '--refresh']);
-  const { exit, out } = await program.calls(['status']);
+  const { exit, out } = await program.calls(['status', '--verbose']);
   assert.equal(exit, 6);
   assert.match(out, /pve1: needs repair[^]*not fully installed[^]*dpkg --audit/);
   aptFaults.mended('pve1').inject(context);
   await program.runs();
-  assert.doesNotMatch((await program.calls(['status'])).out, /Open problem/);
+  assert.doesNotMatch((await program.calls(['status', '--verbose'])).out, /Open problem/);
 });
 
 test('a machine is unknown if both its record and the journal of its last update are damaged', async () => {
@@ -95,5 +95,5 @@ test('a machine is unknown if both its record and the journal of its last update
   files.set(path, text.replace('"wave":"turn:', '\0'));
   files.set('inventory/machines.json', '{');
   assert.equal(await readExitAfterRefresh(site), 6);
-  assert.match((await site.program.calls(['status'])).out, /its state is unknown/);
+  assert.match((await site.program.calls(['status', '--verbose'])).out, /its state is unknown/);
 });

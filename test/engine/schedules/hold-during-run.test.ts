@@ -18,7 +18,7 @@ test('a hold lets the node in progress finish, and ends the run before the next'
   });
   await site.until(11);
   assert.deepEqual([rebooted, site.listPauses(), listEndings(site.events)], [['pve2'], [], ['cluster.held']]);
-  const { exit, output } = await site.type('status');
+  const { exit, output } = await site.type('status --verbose');
   assert.match(output, /postponed: pve3 was not started: a hold on the cluster began/);
   assert.equal(exit, 0);
 });

@@ -58,7 +58,7 @@ test('a broken guest whose journal is lost keeps its backup until a person gives
   const { files } = site.program.disk;
   for (const path of files.keys()) if (path.startsWith('runs/20260302')) files.delete(path);
   assert.equal(await refresh(site), 'damage');
-  assert.match(await site.print('status'), /is lost, so only proxroll updates 110 --accept/);
+  assert.match(await site.print('status', '--verbose'), /is lost, so only proxroll updates 110 --accept/);
   assert.deepEqual(await install(site, 'two'), [2, 6]);
   await site.print('updates', '110', '--accept');
   assert.deepEqual(await install(site, 'three'), [8]);

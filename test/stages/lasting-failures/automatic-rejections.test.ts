@@ -169,10 +169,10 @@ test('keeps the failure open while its security fix is withheld, although other 
   await site.passNights(1);
   publishPackages(site.getSystem(110), [otherFix]);
   assert.deepEqual(await site.passNights(1), ['110 libxml2']);
-  assert.match(await site.print('status'), /update failed/);
+  assert.match(await site.print('status', '--verbose'), /update failed/);
   publishPackages(site.getSystem(110), [{ ...fix, to: '1.2' }]);
   assert.deepEqual(await site.passNights(1), ['110 libexpat1']);
-  assert.doesNotMatch(await site.print('status'), /update failed/);
+  assert.doesNotMatch(await site.print('status', '--verbose'), /update failed/);
 });
 
 test("installs a companion's new versions alone, and tries the rest of its set once more after 30 days", async () => {

@@ -15,7 +15,7 @@ for (const [what, breaks, expected] of [
       await site.passNights(1);
       assert.equal(starts, count);
     }
-    assert.match(await site.print('status'), /update command .*failed.*pct restore NEW_VMID \S+110-2026_03_02/s);
+    assert.match(await site.print('status', '--verbose'), /update command .*failed.*pct restore NEW_VMID \S+110-2026_03_02/s);
   });
 
 test('stops reporting why a guest was skipped once it has had a turn, although its command keeps failing', async () => {
@@ -23,10 +23,10 @@ test('stops reporting why a guest was skipped once it has had a turn, although i
   const system = { pending: [fix], updateCommand: { exitCode: 1 }, fileSystems };
   const site = await FailingSite.create([system], 'snapshot: true, update: update-app');
   await site.passNights(1);
-  assert.match(await site.print('status'), /not patched.*99 % full/);
+  assert.match(await site.print('status', '--verbose'), /not patched.*99 % full/);
   site.getSystem(110).fileSystems['/'] = { totalBytes: 8e9, freeBytes: 6e9 };
   assert.deepEqual(await site.passNights(1), ['110 libexpat1, 110 update-app']);
-  const status = await site.print('status');
+  const status = await site.print('status', '--verbose');
   assert.match(status, /update failed/);
   assert.doesNotMatch(status, /not patched|% full/);
 });

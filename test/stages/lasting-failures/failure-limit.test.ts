@@ -59,20 +59,23 @@ test('gives the others the fix that came with a bad version although nothing was
 test('stops a fix that fails its trial, and keeps the problem of the guest that lacks it open', async () => {
   const site = await FailingSite.create(repeat(4, { pending: [app, fix] }), 'snapshot: false', ['libexpat1=1.1']);
   assert.deepEqual((await site.passNights(3)).slice(1), ['112 libexpat1', '']);
-  assert.match(await site.print('status'), /ct 113 \(web3\): not patched, since 2026-03-02 [^)]*\) seen: failed on other machines/);
+  assert.match(
+    await site.print('status', '--verbose'),
+    /ct 113 \(web3\): not patched, since 2026-03-02 [^)]*\) seen: failed on other machines/,
+  );
   assert.doesNotMatch(JSON.stringify(site.nightly.messages), /resolved/);
 });
 
 test('says how to restart a guest whose failing command keeps a fix out of use', async () => {
   const site = await FailingSite.create([{ ...failing, pending: [{ ...fix, name: 'libssl3t64' }] }], 'update: update-app');
   await site.passNights(1);
-  const status = await site.print('status');
+  const status = await site.print('status', '--verbose');
   const advice = /Open problem.*a restart is due \(the security fix for libssl3t64 is not in use\).*? proxroll (.*?) run \d{8}-/.exec(
     status,
   );
   await site.program.runs([...(advice?.[1] ?? assert.fail(status)).split(' '), '--service']);
   await site.passNights(1);
-  assert.doesNotMatch(await site.print('status'), /restart/);
+  assert.doesNotMatch(await site.print('status', '--verbose'), /restart/);
 });
 
 for (const [isDowngraded, expected] of [

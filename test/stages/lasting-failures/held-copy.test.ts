@@ -27,7 +27,7 @@ for (const setting of ['snapshot: keep', 'backup: usb'])
     const site = await FailingSite.create([{ updateCommand: { exitCode: 1 } }], `${setting}, update: update-app`, ['app=4']);
     for (const name of ['one', 'two', 'app', 'three']) await install(site, name);
     assert.deepEqual(listCopies(site), [7, 9]);
-    assert.deepEqual(listDays(await site.print('status')), [7]);
+    assert.deepEqual(listDays(await site.print('status', '--verbose')), [7]);
     assert.deepEqual(listDays(await site.print('changes')), [7, 9]);
   });
 
@@ -38,7 +38,7 @@ test('holds the backup from before damage that follows a repair, also when the r
   await site.print('updates', '--refresh');
   for (const name of ['app', 'one']) await install(site, name);
   assert.deepEqual(listCopies(site), [4, 6]);
-  assert.deepEqual(listDays(await site.print('status')), [4]);
+  assert.deepEqual(listDays(await site.print('status', '--verbose')), [4]);
   assert.ok(site.program.disk.files.delete('inventory/machines.json'));
   await install(site, 'two');
   assert.deepEqual(listCopies(site), [4, 8]);
@@ -47,7 +47,7 @@ test('holds the backup from before damage that follows a repair, also when the r
 test('says since when a rollback discards data, and gives no age that goes out of date', async () => {
   const site = await FailingSite.create([{ pending: [app] }], 'snapshot: keep', ['app=4']);
   await site.passNights(2);
-  assert.match(await site.print('status'), /was kept; to roll back and discard everything written since 2026-03-02 03:00 UTC/);
+  assert.match(await site.print('status', '--verbose'), /was kept; to roll back and discard everything written since 2026-03-02 03:00 UTC/);
   const kept: Cause = {
     code: 'copy.kept',
     copy: 'proxroll-1',
@@ -66,10 +66,10 @@ test('offers a backup only while its storage lists it', async () => {
   const backup = backups.all[0] ?? assert.fail();
   backups.discard(backup);
   await site.print('updates', '--refresh');
-  const status = await site.print('status');
+  const status = await site.print('status', '--verbose');
   assert.doesNotMatch(status, /pct restore/);
   assert.match(status, /backup usb:\S+ is gone or corrupt/);
   backups.add(backup);
   await site.print('updates', '--refresh');
-  assert.match(await site.print('status'), /pct restore/);
+  assert.match(await site.print('status', '--verbose'), /pct restore/);
 });

@@ -34,7 +34,7 @@ for (const [config, targets, expected] of [
   test(`only warns about a deleted guest with the targets ${targets}`, async () => {
     const { patched, print } = await changeProxy('delete', config, `targets: [${targets}]`);
     assert.deepEqual(patched, expected);
-    assert.doesNotMatch(await print('status'), /Open problem|not started|stale/);
+    assert.doesNotMatch(await print('status', '--verbose'), /Open problem|not started|stale/);
     assert.match(await print('check'), /names guest proxy, which no longer exists/);
   });
 

@@ -22,7 +22,7 @@ test('the timer patches a name server after a short wait while the node of the o
   await until(11, '03:10');
   assert.deepEqual(listUnfixed(), [110]);
   await until(11);
-  assert.match((await type('status')).output, /Open problem of ct 110 \(dns1\): not patched/);
+  assert.match((await type('status --verbose')).output, /Open problem of ct 110 \(dns1\): not patched/);
 });
 
 test('the timer skips the last name server in each night after an update has broken the other one', async () => {

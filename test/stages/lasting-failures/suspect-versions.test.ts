@@ -41,10 +41,10 @@ test('withholds all that a person has taken back, until the culprit is named', a
   assert.match(await site.print('rollback', '110', '--yes'), /releases the rest: proxroll reject PACKAGE VERSION --machine 110/);
   await site.program.ends();
   assert.deepEqual(await site.passNights(1), ['']);
-  assert.match(await site.print('status'), /lacks security fixes/);
+  assert.match(await site.print('status', '--verbose'), /lacks security fixes/);
   await site.print('reject', 'app', '4', '--machine', '110');
   assert.deepEqual(await site.passNights(1), ['110 libexpat1']);
-  assert.doesNotMatch(await site.print('status'), /Open problem/);
+  assert.doesNotMatch(await site.print('status', '--verbose'), /Open problem/);
 });
 
 test('keeps that version from a guest that turns out to get no snapshot', async () => {
@@ -66,5 +66,5 @@ test('installs a fix two nights after apt has failed at it for a passing reason'
   site.getSystem(110).apt.failing.clear();
   assert.deepEqual(await site.passNights(2), ['', '110 libexpat1']);
   assert.deepEqual(site.listRejections(), []);
-  assert.doesNotMatch(await site.print('status'), /update failed/);
+  assert.doesNotMatch(await site.print('status', '--verbose'), /update failed/);
 });

@@ -20,13 +20,13 @@ test('patches no guest while it is unknown which ones HA manages, reminds weekly
     site.messages.map(({ outcome }) => outcome.split(':')[0]),
     ['not started', 'still open'],
   );
-  assert.match((await site.program.calls(['status'])).out, /not started: 2026-03-10/);
+  assert.match((await site.program.calls(['status', '--verbose'])).out, /not started: 2026-03-10/);
 
   // Each run reads this list anew, so removing the injector ends the fault.
   shellHooks.pop();
   await site.passNights();
   assert.deepEqual(installed, [securityFix.name]);
-  const { out: status } = await site.program.calls(['status']);
+  const { out: status } = await site.program.calls(['status', '--verbose']);
   assert.match(status, /last run: 2026-03-11 \S+, finished/);
   assert.doesNotMatch(status, /not started/);
 });
@@ -49,7 +49,7 @@ for (const [fault, reason] of [
     await site.passNights();
     assert.match(program.log, /ct 110 \(web\): done, 1 package.*restart/);
     assert.equal(program.world.guest(111).inside?.apt.pending.length, 1);
-    const status = (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+    const status = (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
     assert.match(status, /Open problem of ct 111/);
     assert.match(status, reason);
   });

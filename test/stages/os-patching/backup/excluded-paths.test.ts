@@ -13,7 +13,7 @@ test('the plan and the restore advice name what vzdump.conf excludes, and an app
   assert.match(await site.print('plan'), /not in the backup: \/var\/lib\/docker "\/srv\/my films" \*\.iso \(vzdump\.conf\)/);
   assert.equal(await readDigest(), digest);
   await site.passNights(1);
-  assert.match(await site.print('status'), /the backup lacks \/var\/lib\/docker/);
+  assert.match(await site.print('status', '--verbose'), /the backup lacks \/var\/lib\/docker/);
 });
 
 for (const [snapshot, conf, job, expected] of [

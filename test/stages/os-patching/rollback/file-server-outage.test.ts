@@ -8,7 +8,7 @@ test('a guest that fails while its file server is down keeps its data and its sn
   const guests = { 111: buildContainer('media', { pending: [securityFix], files }), 112: buildContainer('smbd') };
   const site = await NightlySite.create(guests, 'guests: { patch: { 111: { name: media, snapshot: true } } }');
   const { world } = site.program;
-  const readStatus = async (): Promise<string> => (await site.program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  const readStatus = async (): Promise<string> => (await site.program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
   site.breakAtNextUpgrade(111);
   const stop = world.log.listen(({ event }) => {
     if (event.type === 'package.changed') site.setUnits(112, []);

@@ -40,6 +40,6 @@ test('warns once of a guest that its failed rollback has left stopped', async ()
   site.breakAtNextUpgrade(110);
   site.program.world.guest(110).failingSnapshotOperations.set('rollback', 2);
   await site.passNights();
-  const { out } = await site.program.calls(['status']);
+  const { out } = await site.program.calls(['status', '--verbose']);
   assert.equal(out.match(/is still stopped on/g)?.length, 1, out);
 });

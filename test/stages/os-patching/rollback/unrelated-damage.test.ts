@@ -33,7 +33,7 @@ test('does not repeat a rollback that has not helped, until the guest has passed
   const install = async (update: typeof libc): Promise<void> => {
     await site.program.clock.pass(60 * 60_000);
     await read(site, 'updates', '--refresh');
-    assert.doesNotMatch(await read(site, 'status'), /needs repair/);
+    assert.doesNotMatch(await read(site, 'status', '--verbose'), /needs repair/);
     inside.apt.pending.push(toSimPendingPackage(update, inside.apt.installed));
     await site.passNights();
   };
@@ -41,7 +41,7 @@ test('does not repeat a rollback that has not helped, until the guest has passed
   await site.passNights();
   assert.deepEqual([countRollbacks(site), inside.apt.upgradable, listSimRejections(world)], [1, [], []]);
   assert.match(plan, /no rollback for what an earlier one did not repair: service db.service is not running/);
-  assert.match(await read(site, 'status'), /still starting.*raise deadlines.rejoin.*an earlier rollback did not repair/);
+  assert.match(await read(site, 'status', '--verbose'), /still starting.*raise deadlines.rejoin.*an earlier rollback did not repair/);
 
   await install({ name: 'tzdata', from: '2025b-4', to: '2026a-1', origin: 'Debian' });
   await install({ ...libc, from: '2.41-13', to: '2.41-14' });
@@ -57,7 +57,7 @@ test('does not repeat a rollback that has not helped, until the guest has passed
 test('keeps the failed update open when the rest of the damage has passed, and rolls back for it again', async () => {
   const site = await rollBackSlowGuest({ losesServices: ['app.service'] });
   await site.passNights(2);
-  const status = await read(site, 'status');
+  const status = await read(site, 'status', '--verbose');
   assert.match(status, /Open problem of ct 110 \(app\): update failed/);
   assert.doesNotMatch(status, /needs repair/);
 

@@ -52,7 +52,7 @@ for (const [type, volume, folder, backing] of [
     await site.passNights();
     const { up, lock, snapshots } = site.program.world.guest(101);
     assert.deepEqual([up, lock, snapshots], [false, 'rollback', [snapshot]], site.program.log);
-    const { out } = await site.program.calls(['status']);
+    const { out } = await site.program.calls(['status', '--verbose']);
     const commands = `pvesm alloc san 101 ${disk} 128M && qemu-img create -f qcow2 -F qcow2 -b ${backing} ${folder}/${disk} && qm unlock 101`;
     assert.ok(
       out.split('\n').some((line) => line.trim() === commands),

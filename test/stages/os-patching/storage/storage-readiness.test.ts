@@ -23,7 +23,7 @@ for (const [title, spec] of [
     await site.nights.passNights();
     assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
     assert.match(
-      await site.print('status'),
+      await site.print('status', '--verbose'),
       /a rollback cannot finish, and may remove a disk, while thin pool pve\/thin .* has reached LVM's threshold/,
     );
   });
@@ -78,10 +78,10 @@ test('rolls back past a bookmark of its own snapshot', async () => {
 test('offers what a rollback has saved for a week, and then deletes it', async () => {
   const site = await createBreakingSite({ 101: buildThinGuest('web') });
   await site.nights.passNights(7);
-  assert.match(await site.print('status'), /lvcreate -kn -prw -n saved-101-rootfs/);
+  assert.match(await site.print('status', '--verbose'), /lvcreate -kn -prw -n saved-101-rootfs/);
   assert.equal(site.describe(101).snapshots, 1);
   await site.nights.passNights(2);
-  assert.doesNotMatch(await site.print('status'), /saved-101/);
+  assert.doesNotMatch(await site.print('status', '--verbose'), /saved-101/);
   assert.equal(site.describe(101).snapshots, 0);
 });
 
@@ -97,7 +97,7 @@ test('prints the command that recreates a missing disk for as long as the pool i
   const site = await createSiteWithMissingDisk();
   await site.nights.passNights(10);
   assert.match(
-    await site.print('status'),
+    await site.print('status', '--verbose'),
     /lvcreate -kn -n vm-101-disk-0 -s pve\/snap_vm-101-disk-0_(proxroll-\S+) && pct unlock 101 .*pct rollback 101 \1/,
   );
   assert.equal(site.listAlarms().length, 2, site.listAlarms().join('\n'));
@@ -105,7 +105,7 @@ test('prints the command that recreates a missing disk for as long as the pool i
   await site.nights.passNights();
   assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 2 }, site.program.log);
   await site.nights.passNights(2);
-  assert.match(await site.print('status'), /ct 101 \(web\): update failed/);
+  assert.match(await site.print('status', '--verbose'), /ct 101 \(web\): update failed/);
   assert.equal(site.describe(101).isPatched, false);
 });
 
@@ -157,5 +157,8 @@ test('tries again if the rollback fails after a later run has recreated the disk
 test('warns of a full thin pool beside the commands for a kept snapshot, although it has room now', async () => {
   const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: keep');
   await site.nights.passNights();
-  assert.match(await site.print('status'), /a rollback removes the guest's disk if its thin pool is full or above LVM's threshold/);
+  assert.match(
+    await site.print('status', '--verbose'),
+    /a rollback removes the guest's disk if its thin pool is full or above LVM's threshold/,
+  );
 });

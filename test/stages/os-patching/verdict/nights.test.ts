@@ -18,7 +18,7 @@ async function createWiki(more: Partial<GuestSpec> = {}) {
   const guest = world.guest(110);
   const { inside } = guest;
   assert.ok(inside);
-  const status = async () => (await program.calls(['status'])).out.replaceAll(/\s+/g, ' ');
+  const status = async () => (await program.calls(['status', '--verbose'])).out.replaceAll(/\s+/g, ' ');
   const refresh = async () => {
     await program.clock.pass(3 * 3_600_000);
     await program.calls(['updates', '--refresh']);

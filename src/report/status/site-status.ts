@@ -1,0 +1,123 @@
+/** Formats `proxroll status`: the verdict, then what needs a person, then the last and the next runs. */
+import type { StoredInventory } from '../../model/inventory/stored-inventory.ts';
+import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
+import { getRunOutcome } from '../../engine/outcome/outcome.ts';
+import { needsAttention, summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
+import { assessInventory } from '../../model/inventory/status.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { listRemainingMachineWork } from '../../model/run/event.ts';
+import { describePauseWaitCondition } from '../../model/run/pause.ts';
+import type { TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
+import { capitalizeSentence, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatVerdict, judgeInventory, type SiteVerdict } from '../updates/verdict.ts';
+import { buildMachineStatusRows } from './machine-rows.ts';
+import { formatPastTime } from './past-times.ts';
+import { formatProblemList } from './problem-list.ts';
+import { getShortName } from './problem-text.ts';
+import { describeCompletedWork, describeProblems, formatRunOutcome } from './results.ts';
+import { formatRunStatus, getRunStatusColour } from './status.ts';
+import { formatTemporaryChanges } from './temporary-changes.ts';
+
+export interface SiteStatus {
+  readonly inventory: StoredInventory;
+  readonly problems: readonly MachineProblem[];
+  readonly timer: TimerOutlook | undefined;
+  /** The unfinished run, or else the last one. */
+  readonly run: RunState | undefined;
+  readonly earlierRuns: readonly RunState[];
+  readonly isStarting: boolean;
+  /** The node of a drain whose journal is lost. */
+  readonly drainedNode: string | undefined;
+  /** The formatted lines about starts, holds, schedules and the timer. */
+  readonly notes: readonly string[];
+}
+
+export const watchHint = 'Watch it: proxroll status --follow';
+export const noRunHint = 'There has been no run on this node yet. Preview a run: proxroll plan';
+
+const verdictColours: Readonly<Record<SiteVerdict['level'], TerminalColour>> = {
+  broken: 'red',
+  attention: 'yellow',
+  unknown: 'yellow',
+  routine: 'green',
+  ok: 'green',
+};
+
+export function formatSiteStatus(site: SiteStatus, nowMs: number, options: TextOutputOptions): string {
+  const { inventory, problems, timer, run, earlierRuns, notes } = site;
+  const wrap = (text: RichText): readonly string[] => wrapText(text, options.width);
+  const verdict = judgeInventory(inventory, problems, timer, nowMs);
+  // The inventory is out of date while a run is unfinished.
+  const activity = describeActivity(site);
+  const [colour, headline] = activity ?? [verdictColours[verdict.level], formatVerdict(verdict)];
+  const isUnfinished = run !== undefined && !isRunOver(run);
+  return [
+    wrap(headline).map((line) => createColourizer(options.colour)(colour, line)),
+    ...formatProblemList(problems, nowMs, options).map((paragraph) => [paragraph]),
+    isUnfinished ? [formatRunStatus(run, nowMs, options, earlierRuns, problems).trimEnd()] : [],
+    [
+      ...(activity === undefined
+        ? [...listInventoryNotes(site, verdict, nowMs).flatMap(wrap), ...formatLastRun(site, nowMs, options.width)]
+        : []),
+      ...notes,
+      ...wrap(rich`For ${problems.length === 0 ? 'the details' : 'all steps and ways back'}, run: ${cmd`proxroll status --verbose`}`),
+    ],
+  ]
+    .flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n')))
+    .join('\n\n');
+}
+
+function describeActivity({ run, isStarting, drainedNode }: SiteStatus): readonly [TerminalColour, string] | undefined {
+  if (isStarting) return ['bold', `A run is ${run === undefined || isRunOver(run) ? 'starting' : 'about to continue'}. ${watchHint}`];
+  if (run !== undefined && !isRunOver(run)) return [getRunStatusColour(run), describeUnfinishedRun(run)];
+  return drainedNode === undefined ? undefined : ['yellow', `${drainedNode} is drained, and waits for you.`];
+}
+
+function describeUnfinishedRun(run: RunState): string {
+  const outcome = getRunOutcome(run);
+  if (outcome === 'interrupted') return 'A run was interrupted. Continue it: proxroll resume';
+  if (outcome === 'running' || run.cancelling !== undefined) return `A run is in progress. ${watchHint}`;
+  if (outcome === 'drained') return 'A node is drained for maintenance.';
+  return `A run is paused, and waits for ${describePauseWaitCondition(run.paused?.code ?? 'asked')}.`;
+}
+
+/** Names the machines that the verdict counts although they have no open problem. */
+function listInventoryNotes({ inventory, problems, timer }: SiteStatus, { unchecked }: SiteVerdict, nowMs: number): readonly RichText[] {
+  if (!inventory.known) return [capitalizeSentence(inventory.explanation ?? inventory.why)];
+  const rows = summarizeRows(assessInventory(inventory.value, nowMs, problems).rows, timer, nowMs).filter(
+    ({ summary: { level }, problems: own = [] }) => own.length === 0 && (needsAttention(level) || level === 'unknown'),
+  );
+  const describe = ({ row, summary }: SummarizedRow): string => `${getShortName(row.title)} (${summary.reason ?? summary.label})`;
+  return [
+    ...(rows.length === 0 ? [] : [rich`Check ${formatShortList(rows.map(describe))}: ${cmd`proxroll updates`}`]),
+    ...(unchecked === undefined ? [] : [`${unchecked}.`]),
+  ];
+}
+
+function formatLastRun({ run, problems }: SiteStatus, nowMs: number, width: number): readonly string[] {
+  if (run === undefined) return wrapText(noRunHint, width);
+  const noted = new Set([
+    ...run.nodesDone.flatMap((turn) => (listRemainingMachineWork(turn).length === 0 ? [] : turn.node)),
+    ...(run.unfinished ?? []).map(({ node }) => node),
+    ...run.warnings.map(({ subject }) => subject),
+  ]);
+  const names = [...noted].filter((subject) => problems.every(({ machine }) => machine !== subject)).map(getShortName);
+  // A schedule gives the advice for its own postponed run.
+  const advice = run.schedule === undefined ? run.postponed?.advice : undefined;
+  return [
+    ...wrapText(`The last run ended at ${formatPastTime(run.lastAtMs, nowMs)}: ${describeResult(run)}.`, width),
+    ...(advice === undefined ? [] : wrapWithIndent('  ', capitalizeSentence(advice), width)),
+    ...(names.length === 0 ? [] : wrapText(rich`It left work or a warning for ${formatShortList(names)}: ${cmd`proxroll report`}`, width)),
+    ...formatTemporaryChanges(run, width),
+  ];
+}
+
+/** The open problems say how the other machines are now. */
+function describeResult(run: RunState): string {
+  if (run.phase !== 'finished' || describeProblems(run).length === 0) return formatRunOutcome(run);
+  return ['incomplete', ...describeCompletedWork(buildMachineStatusRows(run), run)].join(', ');
+}
