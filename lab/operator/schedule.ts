@@ -8,7 +8,7 @@ const timerDropIns = '/etc/systemd/system/proxroll.timer.d';
 
 /** Waits for the unit that applies the schedule, and then prints the times of the timer. */
 const showTimer = `sleep 1; while systemctl list-jobs --no-legend | grep -q proxroll-schedule; do sleep 0.2; done
-systemctl show proxroll.timer -p ActiveState -p TimersCalendar; proxroll status`;
+systemctl show proxroll.timer -p ActiveState -p TimersCalendar; proxroll status --verbose`;
 
 /** Replaces the file by renaming another one, as most editors do. */
 const saveConfig = (text: string) => `printf "${text}\\n" >${configFile}.new; mv ${configFile}.new ${configFile}`;
@@ -42,7 +42,7 @@ export async function verifySchedule(cluster: LabCluster): Promise<readonly Verd
     await verify(
       'a new schedule takes effect when it is saved, and a time that has just passed starts no run',
       `${awaitNextMinute}; ${saveConfig('schedule: daily $(date +%H:%M)')}; ${showTimer}
-proxroll status | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; ${showRuns}`,
+proxroll status --verbose | grep -q "$(date -d tomorrow +%F)" && echo tomorrow; ${showRuns}`,
       /ActiveState=active/,
       /^tomorrow$/m,
       /^runs: 0$/m,

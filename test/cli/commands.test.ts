@@ -565,17 +565,17 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     'without any run it must say so',
     stored(undefined),
     0,
-    /^There has been no run on this node yet\. Preview a run: proxroll plan\nUpdates: unknown, because this test has no inventory\n$/,
+    /^The update status is unknown\..*\n\nThis test has no inventory\nThere has been no run on this node yet\. Preview a run: proxroll plan\n/,
     /^$/,
   ],
-  ['of a finished run it must exit 0', stored(finished), 0, /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/, /^$/],
+  ['of a finished run it must exit 0', stored(finished), 0, /^The last run ended at 04:06: 2 nodes patched/m, /^$/],
   ['of a paused run it must exit 4', stored(paused), 4, /paused since 2026-11-22 04:25/, /^$/],
   ['of a carried run it must exit 0', stored(running, true), 0, /running for 26 min 40 s/, /^$/],
   [
     'of a run that lost its carrier it must say so and exit 4',
     stored(running),
     4,
-    /^run \S+ of homelab: interrupted after 2026-11-22 04:03\n(?![^]*(waits for|expected end))/,
+    /^A run was interrupted\..*\n\nrun \S+ of homelab: interrupted after 2026-11-22 04:03\n(?![^]*(waits for|expected end))/,
     /this run was interrupted; continue it: proxroll resume/,
   ],
 ];
@@ -680,7 +680,7 @@ test('resume starts nothing without an unfinished run', async () => {
 
 test('status shows that a run is being cancelled, by whom, and what remains to undo', async () => {
   const { out } = await runFakeCli(['status'], { actions: stored({ ...paused, cancelling: { by: 'bob' } }, true) });
-  assert.match(out, /^run \S+ of \S+: being cancelled by bob\n[^]*pve2 is in HA maintenance/);
+  assert.match(out, /^A run is in progress\..*\n\nrun \S+ of \S+: being cancelled by bob\n[^]*pve2 is in HA maintenance/);
   assert.doesNotMatch(out, /proxroll resume/);
 });
 

@@ -266,7 +266,7 @@ test('a run that skips a broken guest is no success of its schedule, until the g
   const metrics = await readMetrics();
   assert.equal(metrics.get('schedule_last_run_outcome{schedule="nightly",outcome="finished"}'), 1);
   assert.equal(metrics.get('schedule_stale_timestamp_seconds{schedule="nightly"}'), toSeconds('2026-03-04T03:00'));
-  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /ct 110 \(wiki\): not patched.*It has not succeeded yet\./));
+  await withWebUi(site, async (open) => assert.match(toText(await open('/')), /wiki was not patched.*It has not succeeded yet\./));
   wiki.apt.failing.clear();
   await site.program.world.execute(wiki, ['dpkg', '--configure', '-a']);
   await fireTimer('2026-03-04T03:00');

@@ -73,7 +73,7 @@ test('status says what it cannot know in a rescue system', async () => {
   assert.match(err, /not been booted with systemd/);
   assert.match(err, /cannot tell from the cluster lock whether a node is drained/);
   assert.match(out, /cannot check whether any node is on hold/);
-  assert.match(out, /next run: unknown/);
+  assert.match(out, /has no known next start/);
   assert.equal('serviceActive' in JSON.parse((await call('status --json')).out), false);
   const rejections = await call('reject');
   assert.deepEqual([rejections.exit, rejections.out], [3, '']);

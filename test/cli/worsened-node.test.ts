@@ -52,7 +52,7 @@ test('a reboot is not reported, one crash warns, and the second holds the kernel
   assert.deepEqual(summarize(await refreshNextDay()), ['unhealthy error: new: pve3, got worse']);
   crash();
   assert.deepEqual(await refreshNextDay(), []);
-  assert.match(await read('updates'), /pve3: got worse, .* it has gone down 3 times without a shutdown/);
+  assert.match(await read('updates'), /pve3 has got worse .* It has gone down 3 times without a shutdown/);
   assert.match(await read('check'), /kernel 6\.14\.11-5-pve has failed on pve3/);
 });
 

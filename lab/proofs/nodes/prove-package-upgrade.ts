@@ -139,7 +139,7 @@ async function verifyUpgradeKeepsState(cluster: LabCluster, { deb }: NewerPackag
 async function verifyTimerScheduled(cluster: LabCluster, nextStart: string, occasion: string): Promise<Verdict> {
   const { stdout } = await captureAsOperator(
     cluster,
-    'TZ=UTC systemctl show proxroll.timer -p UnitFileState -p ActiveState -p NextElapseUSecRealtime; TZ=UTC proxroll status',
+    'TZ=UTC systemctl show proxroll.timer -p UnitFileState -p ActiveState -p NextElapseUSecRealtime; TZ=UTC proxroll status --verbose 2>/dev/null || TZ=UTC proxroll status',
   );
   const expected = [
     /^UnitFileState=enabled$/m,

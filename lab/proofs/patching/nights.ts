@@ -94,7 +94,7 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
   );
   expect('the failing guest goes last', turns.join(), /charts.*notes.*wiki/);
   expect('nothing is installed from the broken repository', await readVersion(vendor, 'plugin'), /^1$/);
-  const status = await print('proxroll status');
+  const status = await print('proxroll status --verbose');
   expect('status names the failing command', status, /wiki.*the update command failed/);
   expect('status names the broken repository', status, /charts.*gets no updates from http:\S+\/vendor/);
   expect('the guest with the broken repository is not up to date', await print('proxroll updates charts'), /could not be refreshed/);
@@ -104,7 +104,11 @@ export async function proveNights(labRun: LabRun, { deb, suite }: LabRequest): P
   await passNight(6);
   expect('the repaired repository is used again', await readVersion(vendor, 'plugin'), /^3$/);
   expect('no snapshot is left after the repair', world.guests.all.flatMap((guest) => guest.snapshots).join(), /^$/);
-  expect('status shows no problem after the repair', await print('proxroll status; echo "exit $?"'), /^(?!.*(vendor|failed)).*exit 0 $/);
+  expect(
+    'status shows no problem after the repair',
+    await print('proxroll status --verbose; echo "exit $?"'),
+    /^(?!.*(vendor|failed)).*exit 0 $/,
+  );
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }

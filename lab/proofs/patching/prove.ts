@@ -84,7 +84,7 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
   const ended = await waitForServiceEnd(cluster);
   await moved;
   const tookMs = Date.now() - startedMs;
-  const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status');
+  const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status --verbose');
   const { stdout: report } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report');
   const containment = await verifyMisbehaviorContained(cluster, Math.max(memoryMib, ended.memoryMib));
   const output = report.replaceAll(/\s+/g, ' ');

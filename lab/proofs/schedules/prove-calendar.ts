@@ -68,7 +68,7 @@ async function verifyUpgrade(node: CalendarNode, deb: string, expect: Expect): P
   await node.install(deb);
   expect(
     'an upgrade keeps the queued start and the approval',
-    await node.type('proxroll status'),
+    await node.type('proxroll status --verbose'),
     /Schedule monthly.* queued: .* approval: plan/,
   );
   await node.type(`rm ${obstacle}; proxroll resume`);

@@ -129,11 +129,11 @@ async function verifyLongOutage({ cluster, node, publishFix, readFixes, expect }
   await cluster.repository.serve();
   expect('a run ends without a pause if the outage lasts', await node.takeRunEvents(), /^full began, full (finished|abandoned)$/);
   expect('it patches nothing', await readFixes(), /^pve1 2, pve2 2, wiki 2, till 2$/);
-  expect('status names the next window', await node.type('proxroll status'), new RegExp(`Thu ${getTime(thursday)}`));
+  expect('status names the next window', await node.type('proxroll status --verbose'), new RegExp(`Thu ${getTime(thursday)}`));
   await node.passTime(getTime(thursday), false);
   expect('the timer tries again then, although no schedule starts', await node.takeRunEvents(), /^full began, full finished$/);
   expect('the retry patches every machine', await readFixes(), /^pve1 3, pve2 3, wiki 3, till 3$/);
-  expect('no problem is left', await node.type('proxroll status; echo "exit $?"'), /^(?!.*(repositor|failed)).*exit 0 $/);
+  expect('no problem is left', await node.type('proxroll status --verbose; echo "exit $?"'), /^(?!.*(repositor|failed)).*exit 0 $/);
 }
 
 async function verifyBrokenNode({ cluster, node, publishFix, readFixes, expect }: Site): Promise<void> {

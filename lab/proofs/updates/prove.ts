@@ -79,7 +79,7 @@ async function verifyPending(cluster: LabCluster): Promise<readonly Verdict[]> {
 
 async function verifyInstalled(cluster: LabCluster): Promise<readonly Verdict[]> {
   const { phase } = await runServiceToEnd(cluster);
-  const summary = await read(cluster, 'proxroll status');
+  const summary = await read(cluster, 'proxroll status --verbose');
   return [
     createVerdict("upgrade: security installs the fixes and Proxmox's packages, and says what it fixed and skipped", [
       ...findMissing(phase, /^finished$/),

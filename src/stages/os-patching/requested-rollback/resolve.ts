@@ -72,7 +72,10 @@ function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }:
   for (const fact of [guest.config, guest.status])
     if (!fact.known) return { why: `its state on ${guest.node} is unknown: ${fact.why}`, remedy: cmd`proxroll check` };
   if (guest.lock === 'rollback')
-    return { why: 'an earlier rollback has not finished', remedy: rich`for the commands that complete it: ${cmd`proxroll status`}` };
+    return {
+      why: 'an earlier rollback has not finished',
+      remedy: rich`for the commands that complete it: ${cmd`proxroll status --verbose`}`,
+    };
   if (guest.ha?.crmState === 'error')
     return {
       why: 'its HA state is error',
