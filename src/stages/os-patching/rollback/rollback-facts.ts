@@ -230,7 +230,7 @@ function findSnapshotOfEarlierRun({ node, guest }: MachineStep, context: RunCont
 }
 
 export function describeDiscardedWrites(step: MachineStep, context: RunContext): string {
-  return `everything written since${formatSnapshotTime(step, getTimedSnapshotName(context), context)} was discarded`;
+  return `what was written between${formatSnapshotTime(step, getTimedSnapshotName(context), context) || ' the snapshot'} and the rollback was discarded`;
 }
 
 /** The journal has the time of this snapshot only. */
