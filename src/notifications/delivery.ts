@@ -19,6 +19,7 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { buildNodeDownNotification } from './run-messages.ts';
 import { buildEmail } from './email.ts';
 import { getRebootAlertCaPath } from '../clients/linux/systemd/unit-names.ts';
+import { toReadableNotification } from '../model/notifications/layout.ts';
 
 export interface NotificationTransports {
   readonly http: HttpClient;
@@ -81,7 +82,8 @@ function getReceiverClient(receiver: HttpReceiver): ReceiverClient {
 }
 
 export function buildNotificationRequest(receiver: HttpReceiver, message: NotificationMessage): HttpRequest {
-  return getReceiverClient(receiver).request(sanitizeNotification(message));
+  const worded = receiver.kind === 'webhook' ? message : toReadableNotification(message, 'push');
+  return getReceiverClient(receiver).request(sanitizeNotification(worded));
 }
 
 /**
@@ -196,7 +198,7 @@ export function buildNodeDownAlertCurlConfig(
       .flatMap((receiver): readonly CurlNotification[] => {
         if (receiver.kind !== 'mail') return [{ request: buildNotificationRequest(receiver, message) }];
         const { smtp } = receiver;
-        return smtp === undefined ? [] : [{ mail: { ...receiver, smtp }, message }];
+        return smtp === undefined ? [] : [{ mail: { ...receiver, smtp }, message: toReadableNotification(message, 'mail') }];
       }),
     getRebootAlertCaPath(state.run),
   );

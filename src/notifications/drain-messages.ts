@@ -11,7 +11,9 @@ import { formatDateTime } from '../report/terminal/time-format.ts';
 import { getNotificationRunFields, toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import type { ReminderOccasion } from './run-listener.ts';
 import { describeLostJournal, formatOrphanedDrainAdvice, type OrphanedDrain } from '../model/run/orphaned-drain.ts';
-import { cmd, rich } from '../model/text/rich-text.ts';
+import { type RichText, cmd, rich } from '../model/text/rich-text.ts';
+import { buildParagraph, describeMachines } from './plain/sentences.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
 
 /** Builds the notification that the node is empty and safe to work on. */
 export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus, atMs: number): NotificationMessage {
@@ -22,7 +24,16 @@ export function buildNodeDrainedNotification(state: RunState, drain: DrainStatus
     outcome: formatRunOutcome(state),
     text: `${capitalizeSentence(formatSuspendedRunsNotice(drain.node))}.`,
     code: 'node.drained',
-    facts: toNotificationFacts(['seen', state.paused?.evidence ?? ''], ...listMovedGuestFacts(drain), buildNextStepFact(state, drain)),
+    plain: [
+      buildParagraph(
+        'important',
+        formatRunOutcome(state),
+        [formatSuspendedRunsNotice(drain.node), state.paused?.evidence ?? ''],
+        getNextStep(state, drain),
+      ),
+      ...describeGuests(drain),
+    ],
+    facts: toNotificationFacts(['seen', state.paused?.evidence ?? ''], ...listMovedGuestFacts(drain), ['next', getNextStep(state, drain)]),
   };
 }
 
@@ -43,11 +54,20 @@ export function buildDrainReminderNotification(
     outcome: occasion === 'timer-start' ? `not started: ${node} is drained` : `${node} is still drained`,
     text: formatReminderText(node, sinceMs, atMs),
     code: problem?.code ?? 'node.drained',
+    plain: [
+      buildParagraph(
+        problem === undefined ? 'important' : 'urgent',
+        `${node} is still drained${occasion === 'timer-start' ? ', so patching did not start' : ''}`,
+        [formatReminderText(node, sinceMs, atMs), problem?.headline ?? '', problem?.evidence ?? ''],
+        getNextStep(state, drain),
+      ),
+      ...describeGuests(drain),
+    ],
     facts: toNotificationFacts(
       ...(problem === undefined ? [] : [['problem', `${problem.headline}; ${problem.evidence}`] as const]),
       ...listMovedGuestFacts(drain),
       ...(shutDown === '' ? [] : [['shut down', shutDown] as const]),
-      buildNextStepFact(state, drain),
+      ['next', getNextStep(state, drain)],
     ),
   };
 }
@@ -63,6 +83,14 @@ export function buildOrphanedDrainReminderNotification(cluster: string, drain: O
     outcome: `${node} is still drained`,
     text: formatReminderText(node, sinceMs, atMs),
     code: 'lock',
+    plain: [
+      buildParagraph(
+        'important',
+        `${node} is still drained`,
+        [formatReminderText(node, sinceMs, atMs), describeLostJournal(drain)],
+        rich`on ${host}, ${formatOrphanedDrainAdvice(node)}`,
+      ),
+    ],
     facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', rich`on ${host}, ${formatOrphanedDrainAdvice(node)}`]),
   };
 }
@@ -79,6 +107,14 @@ export function buildOrphanedDrainReleaseNotification(cluster: string, drain: Or
     outcome: `${drain.node} was released without verifying it`,
     text: 'Scheduled runs patch the nodes again. Whatever the drain changed must be undone by hand.',
     facts: toNotificationFacts(['problem', describeLostJournal(drain)], ['next', cmd`proxroll check`]),
+    plain: [
+      buildParagraph(
+        'important',
+        `${drain.node} was released without being verified`,
+        [describeLostJournal(drain), 'scheduled runs patch the nodes again'],
+        rich`undo by hand whatever the drain changed, then run: ${cmd`proxroll check`}`,
+      ),
+    ],
     followsUp: [{ kind, severity }],
   };
 }
@@ -91,7 +127,24 @@ function listMovedGuestFacts(drain: DrainStatus): readonly NameValuePair[] {
   return drain.movedGuests.length === 0 ? [] : [['moved', formatMovedGuests(drain)]];
 }
 
-function buildNextStepFact(state: RunState, { node }: DrainStatus): NameValuePair {
+function describeGuests({ shutDownGuests, movedGuests }: DrainStatus): readonly Paragraph[] {
+  return [
+    ...describeMachines(
+      'important',
+      shutDownGuests.map(({ title }) => title),
+      'was shut down',
+      'were shut down',
+    ),
+    ...describeMachines(
+      'minor',
+      movedGuests.map(({ title }) => title),
+      'was moved to another node',
+      'were moved to other nodes',
+    ),
+  ];
+}
+
+function getNextStep(state: RunState, { node }: DrainStatus): RichText {
   const advice = isPausedForMaintenance(state) ? undefined : state.paused?.advice;
-  return ['next', advice ?? rich`when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`];
+  return advice ?? rich`when your work is done, run this on ${state.node}: ${formatUndrainCommand(node)}`;
 }

@@ -5,7 +5,7 @@
 import { formatBytes, mib } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import {
-  sanitizeNotification,
+  getShownSeverity,
   formatMailSubject,
   formatNotificationSubject,
   type NotificationMessage,
@@ -15,13 +15,16 @@ import type { MailReceiver } from '../model/notifications/receiver.ts';
 import type { MailMessage } from '../ports/mail.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { isDestructiveCommand } from '../model/text/destructive-commands.ts';
-import { splitFact, splitText } from './message-parts.ts';
 import type { TextPart } from '../model/text/rich-text.ts';
-
-interface MailSection {
-  readonly name: string;
-  readonly parts: readonly TextPart[];
-}
+import {
+  formatMailBlock,
+  formatParts,
+  getDetailsCommand,
+  getHeadline,
+  listMailBlocks,
+  type MailBlock,
+} from '../model/notifications/layout.ts';
+import { separateDestructiveCommands, splitAdvice } from '../model/text/advice-parts.ts';
 
 /** Encoding enlarges an attachment by more than a third, and mail servers commonly limit a message to 10 MB. */
 const maxAttachmentBytes = 5 * mib;
@@ -33,22 +36,22 @@ const maxAttachmentBytes = 5 * mib;
  * @param report - The run's HTML report, which is attached unless it is too large.
  */
 export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original: NotificationMessage, report?: string): MailMessage {
-  const message = sanitizeNotification(original);
-  const sections = original.facts.map((fact) => ({ name: toSingleLine(fact.name), parts: splitFact(fact) }));
+  const message = { ...original, outcome: getHeadline(original) };
+  const blocks = original.plain === undefined ? listBlocksOfFields(original) : listMailBlocks(original);
   const bytes = Buffer.byteLength(report ?? '');
   const attachmentNote =
     report === undefined
       ? ''
       : bytes <= maxAttachmentBytes
-        ? 'the report is attached'
-        : `the report is too large to attach (${formatBytes(bytes)})`;
+        ? 'The report is attached.'
+        : `The report is too large to attach (${formatBytes(bytes)}).`;
   return {
     from: receiver.from ?? `proxroll <root@${message.host}>`,
     to: receiver.to,
     // A line break in the subject would start a new header.
     subject: toSingleLine(formatMailSubject(message)),
-    text: `${[formatNotificationSubject(message), ...formatTextBody(message, sections), ...formatTextLinks(message), formatTextParts(buildFooter(message, attachmentNote))].join('\n\n')}\n`,
-    html: renderEmailHtml(message, sections, attachmentNote),
+    text: `${[formatNotificationSubject(message), ...blocks.map(formatMailBlock), formatParts(buildFooter(message, attachmentNote)), ...formatTextLinks(message)].join('\n\n')}\n`,
+    html: renderEmailHtml(message, blocks, attachmentNote),
     atMs: message.atMs,
     ...(report === undefined || bytes > maxAttachmentBytes
       ? {}
@@ -56,27 +59,19 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
   };
 }
 
-function formatTextBody({ text, run }: NotificationMessage, sections: readonly MailSection[]): readonly string[] {
-  const lines = sections.map(({ name, parts }) => {
-    const section = `${name}:${parts[0]?.kind === 'command' ? '\n' : ' '}${formatTextParts(parts)}`;
-    return section.includes('\n') ? `${section}\n` : section;
-  });
-  return [formatTextParts(splitText(text)), lines.join('\n').trimEnd(), run === undefined ? '' : `run ${run}`].filter(
-    (part) => part !== '',
-  );
+/** A message that an earlier release has left in the outbox has no paragraphs. */
+function listBlocksOfFields({ text, facts }: NotificationMessage): readonly MailBlock[] {
+  return [{ name: '', value: text }, ...facts]
+    .filter(({ value }) => value !== '')
+    .map(({ name, value }) => ({
+      lead: name && `${toSingleLine(name)}:`,
+      isEmphasized: true,
+      parts: separateDestructiveCommands(splitAdvice(value)),
+    }));
 }
 
-function formatTextParts(parts: readonly TextPart[]): string {
-  return parts.map(({ kind, text }, index) => `${kind === 'command' ? '    ' : index === 0 ? '' : '  '}${text}`).join('\n');
-}
-
-/**
- * Formats the notification's links as one paragraph, omitting URLs that the email text already contains. Returns an empty list if no link
- * remains.
- */
-function formatTextLinks({ links = [], facts }: NotificationMessage): readonly string[] {
-  const lines = links.filter(({ url }) => !facts.some(({ value }) => value === url)).map(({ label, url }) => `${label}: ${url}`);
-  return lines.length === 0 ? [] : [lines.join('\n')];
+function formatTextLinks({ links = [] }: NotificationMessage): readonly string[] {
+  return links.length === 0 ? [] : [links.map(({ label, url }) => `${label}: ${url}`).join('\n')];
 }
 
 /** These background colours are dark enough for white text. */
@@ -87,14 +82,15 @@ const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
   error: 'action needed',
 };
 
-function renderEmailHtml(message: NotificationMessage, sections: readonly MailSection[], attachmentNote: string): string {
-  const { outcome, text, severity, cluster, host, links = [] } = message;
+function renderEmailHtml(message: NotificationMessage, blocks: readonly MailBlock[], attachmentNote: string): string {
+  const { outcome, cluster, host, links = [] } = message;
+  const severity = getShownSeverity(message);
   const anchors = links.map(({ label, url }) => `<a href="${escapeHtml(url)}" style="color:#0b57d0;">${escapeHtml(label)}</a>`);
   const where = cluster === '' || cluster === host ? host : `${cluster}, ${host}`;
-  // A name stands above its value, because two columns leave a phone no room for a command.
-  const rows = sections.map(
-    ({ name, parts }) => `<div style="padding:8px 0;border-top:1px solid #d9dde3;"><b>${escapeHtml(name)}</b>${renderParts(parts)}</div>`,
-  );
+  const rows = blocks.map(({ lead, isEmphasized, parts }) => {
+    const heading = isEmphasized && lead !== '' ? `<b>${escapeHtml(lead)}</b>` : escapeHtml(lead);
+    return `<div style="padding:7px 0;">${heading} ${renderParts(parts)}</div>`;
+  });
   return [
     '<!doctype html>',
     '<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">',
@@ -104,8 +100,7 @@ function renderEmailHtml(message: NotificationMessage, sections: readonly MailSe
     `<tr><td style="padding:14px 16px;background:${severityColours[severity]};color:#ffffff;">`,
     `<div style="font-size:13px;">${escapeHtml(where)} · ${severityLabels[severity]}</div>`,
     `<h1 style="margin:2px 0 0;font-size:19px;line-height:1.3;font-weight:600;">${escapeHtml(outcome)}</h1></td></tr>`,
-    text === '' ? '' : `<tr><td style="padding:14px 16px 0;">${renderParts(splitText(text))}</td></tr>`,
-    rows.length === 0 ? '' : `<tr><td style="padding:14px 16px;font-size:14px;">${rows.join('')}</td></tr>`,
+    rows.length === 0 ? '' : `<tr><td style="padding:8px 16px;">${rows.join('')}</td></tr>`,
     anchors.length === 0 ? '' : `<tr><td style="padding:4px 16px;font-weight:600;">${anchors.join(' · ')}</td></tr>`,
     `<tr><td style="padding:10px 16px 14px;font-size:13px;color:#57606a;">${renderParts(buildFooter(message, attachmentNote))}</td></tr>`,
     '</table></body></html>',
@@ -120,7 +115,7 @@ function renderParts(parts: readonly TextPart[]): string {
   const style = 'margin:4px 0 8px;padding:6px 8px;font:13px/1.4 ui-monospace,Menlo,Consolas,monospace;white-space:pre-wrap;color:#1b1f24;';
   return parts
     .map(({ kind, text }) => {
-      if (kind === 'prose') return `<div>${escapeHtml(text)}</div>`;
+      if (kind === 'prose') return `${escapeHtml(text)} `;
       const colours = isDestructiveCommand(text)
         ? `background:#fdf0ef;border-left:3px solid ${severityColours.error};`
         : 'background:#eef0f3;';
@@ -129,13 +124,13 @@ function renderParts(parts: readonly TextPart[]): string {
     .join('');
 }
 
-function buildFooter({ host, atMs, run, facts }: NotificationMessage, attachmentNote: string): readonly TextPart[] {
-  const text = `proxroll on ${host}, ${formatDateTime(atMs)}${attachmentNote === '' ? '' : `; ${attachmentNote}`}`;
-  if (run === undefined || facts.some(({ name }) => name === 'report')) return [{ kind: 'prose', text }];
+function buildFooter(message: NotificationMessage, attachmentNote: string): readonly TextPart[] {
+  const { host, atMs, reportUrl } = message;
+  const text = `proxroll wrote this on ${host} at ${formatDateTime(atMs)}. ${attachmentNote}`.trimEnd();
+  if (reportUrl !== undefined || message.kind === 'test' || message.kind === 'not-back') return [{ kind: 'prose', text }];
   return [
-    { kind: 'prose', text: `${text}; for details:` },
-    { kind: 'command', text: 'proxroll status' },
-    { kind: 'command', text: `proxroll report ${run}` },
+    { kind: 'prose', text: `${text} For details, run:` },
+    { kind: 'command', text: getDetailsCommand(message) },
   ];
 }
 

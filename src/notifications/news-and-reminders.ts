@@ -8,6 +8,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { isWorsening, type ProblemKind } from '../model/records/machine-record.ts';
 import { problemLabels, type MachineProblem } from '../model/records/open-problems.ts';
 import type { AdviceStep } from '../model/text/advice-steps.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
 
 const alertSchema = z.object({
   /**
@@ -38,6 +39,9 @@ export const alertStateSchema = z.object({ alerts: z.array(alertSchema).readonly
 /** The advice is never read from the stored state, because it may be out of date. */
 export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   readonly steps?: readonly AdviceStep[];
+  readonly problem?: MachineProblem;
+  /** What people read about an alert that is not a machine's. */
+  readonly plain?: readonly Paragraph[] | undefined;
   /** True if its beginning is no news, because it only follows from another alert. */
   readonly isConsequence?: true;
   /** If this alert has ended, the label of the most serious problem that its machine still has. */
@@ -125,9 +129,9 @@ function isLasting({ source }: Alert): boolean {
 export function listMachineAlerts(problems: readonly MachineProblem[]): readonly Alert[] {
   return problems
     .filter(({ isUnconfirmed }) => isUnconfirmed !== true)
-    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool }): Alert => ({
+    .map(({ machine, vmid, kind, summary, evidence, steps, sinceMs, run, isUnwatched, faultyPool }, index, confirmed): Alert => ({
       source: 'machine',
-      ...omitUndefined({ run, isUnwatched }),
+      ...omitUndefined({ run, isUnwatched, problem: confirmed[index] }),
       ...(followsFailedUpgrade(machine, kind, problems) || (kind === 'unpatched' && isKnownPoolFault(faultyPool, run, problems))
         ? { isConsequence: true }
         : {}),

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { NotificationMessage } from '../model/notifications/message.ts';
-import { chooseHeadline, receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
+import { receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
 import { finishesWithinTimeout, type Clock } from '../ports/clock.ts';
 import { isUnclaimed, markAsDelayed, pruneOutbox, type Outbox, type OutboxEntry } from './outbox.ts';
 
@@ -160,7 +160,7 @@ export function createNotifier({ receivers, clock, outbox, deliver, onUndelivere
   return {
     notify(message) {
       const subscribed = queues.filter(({ receiver }) => receiverAcceptsMessage(receiver, message));
-      for (const queue of subscribed) enqueue(queue, chooseHeadline(queue.receiver, message));
+      for (const queue of subscribed) enqueue(queue, message);
       return subscribed.length > 0;
     },
     resend,

@@ -2,6 +2,7 @@
 import { notificationSeverities, type NotificationKind, type NotificationMessage } from '../model/notifications/message.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { rich } from '../model/text/rich-text.ts';
+import { sortParagraphs } from '../model/notifications/paragraph.ts';
 
 export interface OutboxEntry {
   readonly id: string;
@@ -50,5 +51,7 @@ export function isUnclaimed({ claimedAtMs }: OutboxEntry, nowMs: number): boolea
 
 export function markAsDelayed(message: NotificationMessage): NotificationMessage {
   const note = `This message of ${formatDateTime(message.atMs)} could not be delivered earlier, and may be out of date.`;
-  return { ...message, text: message.text === '' ? note : rich`${note} ${message.text}` };
+  const [first, ...rest] = sortParagraphs(message.plain ?? []);
+  const lead = first && { ...first, headline: `${first.headline} (delayed message)`, details: [...(first.details ?? []), note] };
+  return { ...message, text: message.text === '' ? note : rich`${note} ${message.text}`, ...(lead && { plain: [lead, ...rest] }) };
 }

@@ -1,6 +1,4 @@
 /** Builds the notification that is sent before a node reboots. It lists the version changes, the node's health and the affected guests. */
-import { pluralize } from '../model/text/format.ts';
-import { compareNamesNaturally } from '../model/text/compare-names.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import type { PreRebootSummary } from '../model/cluster/node-summary.ts';
 import { extractPveVersion } from '../model/migration/migration-obstacles.ts';
@@ -9,10 +7,10 @@ import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/pla
 import type { RunEventPayload } from '../model/run/event.ts';
 import { getStepRecoveryData, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
-import { getNotificationRunFields, buildFullAndBriefNotificationFacts, type NameValuePair } from './message-facts.ts';
-import { truncateToWidth } from '../report/terminal/text-layout.ts';
-import { formatTruncatedList } from '../model/text/truncated-list.ts';
+import { toNotificationFacts, getNotificationRunFields, type NameValuePair } from './message-facts.ts';
 import { readTurn } from '../engine/turns/turn-state.ts';
+import { buildParagraph, describeMachines } from './plain/sentences.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
 
 type Announcement = RunEventPayload<'reboot.announced'>;
 
@@ -25,7 +23,6 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
   const affected = listAffectedGuests(state, step.node, early?.stopping ?? []);
   const condition = early?.condition ?? getRecordedCondition(state, step);
   const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
-  const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(String(value), maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
   return {
     ...getNotificationRunFields(state, atMs),
@@ -34,22 +31,15 @@ export function buildRebootNotification(state: RunState, step: RebootStep, atMs:
     ...(step.node === state.node ? { isOwnReboot: true } : {}),
     outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
     text: step.node === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
-    ...buildFullAndBriefNotificationFacts(
-      [
-        ['why', step.why],
-        ...details,
-        ['packages', [text, ...formatPackageNames(set)].join(': ')],
-        ...affected.map((item): NameValuePair => ['guest', item.text]),
-      ],
-      [['why', truncateToWidth(step.why, maxBriefWidth)], ...briefDetails, ['packages', text], ...summarizeAffectedGuests(affected)],
+    facts: toNotificationFacts(
+      ['why', step.why],
+      ...details,
+      ['packages', [text, ...formatPackageNames(set)].join(': ')],
+      ...affected.map((item): NameValuePair => ['guest', item.text]),
     ),
+    plain: describeReboot(state, step, affected, condition),
   };
 }
-
-/**
- * Values in the brief notification are truncated to this width, because the lists of programs to restart and of storages can be very long.
- */
-const maxBriefWidth = 300;
 
 /** Returns the node's health as it was recorded when the reboot step started. Older releases of proxroll did not record it. */
 function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreRebootSummary> {
@@ -126,19 +116,25 @@ function listAffectedGuests(state: RunState, node: string, stopping: Announcemen
   ];
 }
 
-/** Counts the moved guests per target node, and names the guests that are down during the reboot. */
-function summarizeAffectedGuests(affected: readonly AffectedGuest[]): readonly NameValuePair[] {
-  if (affected.length === 0) return [['guests', 'none on this node']];
-  const targets = [...new Set(affected.flatMap(({ on }) => on ?? []))].sort(compareNamesNaturally);
-  const moved = targets.map((target) => {
-    const titles = affected.filter(({ on }) => on === target).map(({ title }) => title);
-    return `${pluralize(titles.length, 'guest')} on ${target}${titles.length > maxListedNames ? '' : ` (${titles.join(', ')})`}`;
-  });
-  const down = affected.filter(({ on }) => on === undefined).map(({ title }) => title);
+function describeReboot(
+  state: RunState,
+  { node, why }: RebootStep,
+  affected: readonly AffectedGuest[],
+  { pools = 'none' }: Partial<PreRebootSummary>,
+): readonly Paragraph[] {
+  const down = affected.flatMap(({ title, on }) => (on === undefined ? title : []));
+  const moved = affected.flatMap(({ title, on }) => (on === undefined ? [] : title));
+  const locked = state.warnings.flatMap(({ subject, needsUnlock }) =>
+    needsUnlock === true && [node, ...down].includes(subject) ? subject : [],
+  );
   return [
-    ...(moved.length === 0 ? [] : [['moved', moved.join('; ')] as const]),
-    ...(down.length === 0 ? [] : [['down during the reboot', formatTruncatedList(down)] as const]),
+    buildParagraph('important', `${node} is about to reboot`, [
+      why,
+      locked.length === 0 ? 'the run continues by itself, so you need to do nothing' : '',
+    ]),
+    ...describeMachines('important', locked, 'will need you to unlock it', 'will need you to unlock them'),
+    ...describeMachines('important', down, 'will be down during the reboot'),
+    ...(['none', 'healthy'].includes(pools) ? [] : [buildParagraph('important', 'Its ZFS pools are not known to be healthy', [pools])]),
+    ...describeMachines('success', moved, 'runs on another node meanwhile', 'run on other nodes meanwhile'),
   ];
 }
-
-const maxListedNames = 4;

@@ -28,12 +28,9 @@ import {
   getNotificationRunFields,
   listGuestsDownNotificationFacts,
   toNotificationFacts,
-  buildFullAndBriefNotificationFacts,
   listTemporaryChangeNotificationFacts,
   summarizeTemporaryChangeNotificationFacts,
-  summarizeMachineResultNotificationFacts,
   listMachineResultNotificationFacts,
-  mergeNotificationFactsByValue,
   type NameValuePair,
 } from './message-facts.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
@@ -51,9 +48,14 @@ import { listRemarks } from './remarks.ts';
 import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { cmd, joinText, rich, type RichText } from '../model/text/rich-text.ts';
 import { formatSkipReason } from '../model/plan/skip-causes.ts';
+import { addParagraphs, buildParagraph, describeMachines } from './plain/sentences.ts';
+import { describeBlockers, describeLastingPause, describePause } from './plain/pause.ts';
+import { getShortName } from '../report/status/problem-text.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
 
 /**
- * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
+ * Builds the notification for a journal entry, or returns `undefined` if the event does not need one. The paragraphs of a run's end
+ * depend on the open problems, so its sender adds them with `describeResult`.
  *
  * @param state - The run's state after this entry was applied.
  */
@@ -79,21 +81,13 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
         outcome: formatRunOutcome(state),
         text: rich`The run is paused and is waiting for ${describePauseWaitCondition(event.code)}. For details, run: ${cmd`proxroll explain ${event.code}`}`,
         code: event.code,
-        ...buildFullAndBriefNotificationFacts(
-          [
-            ['seen', event.evidence],
-            ['next', event.advice],
-            ...listGuestsDownNotificationFacts(state),
-            ...listMachineResultNotificationFacts(state),
-            ...listTemporaryChangeNotificationFacts(state),
-          ],
-          [
-            ['seen', event.evidence],
-            ['next', event.advice],
-            ...listGuestsDownNotificationFacts(state),
-            ...summarizeMachineResultNotificationFacts(state),
-            ...summarizeTemporaryChangeNotificationFacts(state),
-          ],
+        plain: describePause(state),
+        facts: toNotificationFacts(
+          ['seen', event.evidence],
+          ['next', event.advice],
+          ...listGuestsDownNotificationFacts(state),
+          ...listMachineResultNotificationFacts(state),
+          ...listTemporaryChangeNotificationFacts(state),
         ),
       };
     }
@@ -114,19 +108,11 @@ export function buildJournalEventNotification({ event, at }: JournalEntry, state
           .map((text) => `${text}.`)
           .join(' '),
         ...(hasFailed ? { code: '6' } : {}),
-        ...buildFullAndBriefNotificationFacts(
-          [
-            ...listMachineResultNotificationFacts(state),
-            ...listRemainingFacts(event.left, state),
-            ...listRemarkFacts(event.after),
-            ...listWarningFacts(state),
-          ],
-          [
-            ...summarizeMachineResultNotificationFacts(state),
-            ...listRemainingFacts(event.left, state),
-            ...listRemarkFacts(event.after),
-            ...listWarningFacts(state),
-          ],
+        facts: toNotificationFacts(
+          ...listMachineResultNotificationFacts(state),
+          ...listRemainingFacts(event.left, state),
+          ...listRemarkFacts(event.after),
+          ...listWarningFacts(state),
         ),
       };
     }
@@ -205,6 +191,7 @@ export function buildRunBlockedNotification(
       outcome: 'not started: another run is in progress',
       text: '',
       code: '5',
+      plain: [buildParagraph('important', 'Patching did not start, because another run is in progress', [`the lock is held by ${cause}`])],
       facts: toNotificationFacts(['held by', cause]),
     };
   const blockers = cause.filter(isBlockingFinding);
@@ -215,6 +202,7 @@ export function buildRunBlockedNotification(
     text: rich`Nothing was changed. To see all problems, run: ${origin.schedule === undefined ? cmd`proxroll check` : cmd`proxroll check --schedule ${origin.schedule}`}`,
     code: blockers[0]?.check ?? '3',
     facts: blockers.slice(0, 12).flatMap(toBlockerFacts),
+    plain: [...describeBlockers('Patching did not start', blockers, origin.schedule), buildParagraph('success', 'Nothing was changed')],
   };
 }
 
@@ -242,6 +230,14 @@ export function buildMissedStartNotification(
     outcome: `not started: ${finding.headline}`,
     text: `Schedule ${schedule} was due on ${formatDateTime(dueAtMs)}.`,
     code: finding.check,
+    plain: [
+      buildParagraph(
+        'important',
+        `Patching did not start, because ${finding.headline}`,
+        [`it was due on ${formatDateTime(dueAtMs)}`],
+        finding.advice,
+      ),
+    ],
     facts: toNotificationFacts(['next', finding.advice]),
   };
 }
@@ -253,6 +249,12 @@ function listCatchUpFacts(schedules: readonly string[]): readonly NameValuePair[
   ]);
 }
 
+function describeHeldUpSchedules(names: readonly string[]): readonly Paragraph[] {
+  if (names.length === 0) return [];
+  const headline = `Until this run ends, ${formatScheduleNames(names)} cannot start`;
+  return [buildParagraph('important', headline, [], rich`to end it now, run: ${cmd`proxroll cancel`}`)];
+}
+
 /** Adds to the notification about a pause which schedules cannot start until that run has ended. */
 export function addHeldUpSchedules(
   message: NotificationMessage,
@@ -261,7 +263,10 @@ export function addHeldUpSchedules(
 ): NotificationMessage {
   const names = run === undefined ? [] : schedules.filter((name) => isScheduleHeldUp(name, run));
   if (run === undefined || names.length === 0) return message;
-  return addNotificationFact(message, { name: 'holds up', value: rich`${formatScheduleNames(names)}; ${getHoldUpAdvice(run)}` });
+  return addNotificationFact(addParagraphs(message, ...describeHeldUpSchedules(names)), {
+    name: 'holds up',
+    value: rich`${formatScheduleNames(names)}; ${getHoldUpAdvice(run)}`,
+  });
 }
 
 /** Builds the notification that schedules are due, but the previous run is waiting for its next maintenance window. */
@@ -278,6 +283,10 @@ export function buildHeldUpByWindowNotification(
     outcome: `${formatScheduleNames(schedules)} not started: the last run waits for its window`,
     text: `No other run starts during ${describeHoldingRun(run)}, because it has stopped in the middle of its work.`,
     code: 'window.closed',
+    plain: [
+      buildParagraph('important', 'Patching did not start, because the last run waits for its window', [], state.paused?.advice),
+      ...describeHeldUpSchedules(schedules),
+    ],
     facts: toNotificationFacts(
       ['next', state.paused?.advice ?? ''],
       ['or cancel it with', cmd`proxroll cancel`],
@@ -292,6 +301,7 @@ export function buildStillPausedNotification(
   atMs: number,
   occasion: ReminderOccasion = 'timer-start',
   heldUp: readonly string[] = [],
+  awaitsLateNode = false,
 ): NotificationMessage {
   const drain = getDrainStatus(state);
   if (drain !== undefined) return buildDrainReminderNotification(state, drain, occasion, atMs);
@@ -303,6 +313,7 @@ export function buildStillPausedNotification(
     outcome: `${heldUp.length === 0 ? '' : `${formatScheduleNames(heldUp)} `}not started: the last run is paused`,
     text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${headline}.`,
     code: state.paused?.code ?? '4',
+    plain: [describeLastingPause(state, atMs, awaitsLateNode), ...describeHeldUpSchedules(heldUp)],
     facts: toNotificationFacts(
       ['seen', evidence],
       ['next', advice],
@@ -314,7 +325,12 @@ export function buildStillPausedNotification(
 }
 
 /** The journal does not know which guests the node's boot has started, so this lists none. */
-export function buildNodeReturnedNotification(state: RunState, node: string, atMs: number): NotificationMessage {
+export function buildNodeReturnedNotification(
+  state: RunState,
+  node: string,
+  atMs: number,
+  isContinuedByTimer = false,
+): NotificationMessage {
   return {
     ...getNotificationRunFields(state, atMs),
     kind: 'paused',
@@ -322,23 +338,39 @@ export function buildNodeReturnedNotification(state: RunState, node: string, atM
     outcome: `${node} is back, but the run is still paused`,
     text: 'Until the run continues, it neither checks the node nor brings back the guests and shares that are still missing.',
     code: 'reboot.deadline',
+    plain: [
+      buildParagraph(
+        isContinuedByTimer ? 'important' : 'urgent',
+        `${node} is back, ${isContinuedByTimer ? 'and the timer will continue the run' : 'but the run still waits for you'}`,
+        ['some guests and shares may be missing until the run continues'],
+        state.paused?.advice,
+      ),
+    ],
     facts: toNotificationFacts(['next', state.paused?.advice ?? '']),
   };
 }
 
 const failureWordings = {
   resumable: {
+    headline: 'An error has interrupted the run',
     outcome: 'the run was interrupted by an error',
     text: 'Operations that had already started continue on the nodes. The run can be resumed where it stopped.',
     next: rich`run: ${cmd`proxroll resume`}`,
   },
-  'not-started': { outcome: 'not started because of an error', text: 'No run was started.', next: 'fix the cause and try again' },
+  'not-started': {
+    headline: 'Patching did not start because of an error',
+    outcome: 'not started because of an error',
+    text: 'No run was started.',
+    next: 'fix the cause and try again',
+  },
   'not-resumable': {
+    headline: 'proxroll has ended with an error',
     outcome: 'the service ended with an error',
     text: '',
     next: rich`see what became of the run: ${cmd`proxroll status`}`,
   },
   killed: {
+    headline: 'proxroll was killed',
     outcome: 'the service was killed',
     text: 'No run was active. A run that was about to begin or resume is not started again, unless the timer was starting it.',
     next: rich`see the last run: ${cmd`proxroll status`}`,
@@ -352,7 +384,7 @@ export function buildRunFailedNotification(
   why: string,
   run: keyof typeof failureWordings,
 ): NotificationMessage {
-  const { outcome, text, next } = failureWordings[run];
+  const { headline, outcome, text, next } = failureWordings[run];
   return {
     ...origin,
     atMs,
@@ -361,6 +393,14 @@ export function buildRunFailedNotification(
     outcome,
     text,
     code: '1',
+    plain: [
+      buildParagraph(
+        run === 'resumable' || run === 'not-resumable' ? 'urgent' : 'important',
+        headline,
+        [text, why],
+        rich`check the log: ${cmd`journalctl -u proxroll`}; then ${next}`,
+      ),
+    ],
     facts: toNotificationFacts(['seen', why], ['next', rich`check the log (${cmd`journalctl -u proxroll`}), then ${next}`]),
   };
 }
@@ -381,6 +421,15 @@ export function buildNodeDownNotification(state: RunState, peer: string, waitedM
     host: peer,
     ...nodeDownAlarm,
     outcome: `${state.node} is not back`,
+    plain: [
+      buildParagraph(
+        'urgent',
+        `${state.node} is not back from its reboot`,
+        [`it has been away for ${formatDuration(waitedMs)}`],
+        'check its console; the run continues by itself once it is up',
+      ),
+      buildParagraph('minor', `${peer} is undoing the temporary changes made for that reboot`, changes.map(describeTemporaryChange)),
+    ],
     text: `${state.node}, the node that runs proxroll, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} is now undoing the temporary changes made for that reboot.`,
     facts: toNotificationFacts(
       ['next', `check the console of ${state.node}; the run continues automatically once it is up`],
@@ -399,7 +448,8 @@ export function buildTestNotification(host: string, atMs: number): NotificationM
     host,
     atMs,
     outcome: 'test message',
-    text: 'This is a test notification from proxroll. Nothing was changed on the cluster.',
+    text: 'This is a test notification from proxroll. Nothing was changed.',
+    plain: [buildParagraph('success', 'This is a test message', ['messages from proxroll reach you here, and you need to do nothing'])],
     facts: toNotificationFacts(['next', 'nothing to do']),
   };
 }
@@ -471,16 +521,29 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
     severity: 'info',
     outcome: `started: ${rolledBack === undefined ? formatMachineCounts([...nodePlans, ...machines]) : `rollback of ${rolledBack}`}`,
     text: '',
-    ...buildFullAndBriefNotificationFacts(
-      [...reasons, ...order, ...skippedMachines.map((skip): NameValuePair => [`not planned: ${skip.subject}`, formatSkipReason(skip)])],
-      [
-        ...reasons,
-        ...mergeNotificationFactsByValue(order),
-        ...mergeNotificationFactsByValue(skippedMachines.map((skip): NameValuePair => [skip.subject, formatSkipReason(skip)])).map(
-          ([who, why]): NameValuePair => [`not planned: ${who}`, why],
-        ),
-      ],
+    facts: toNotificationFacts(
+      ...reasons,
+      ...order,
+      ...skippedMachines.map((skip): NameValuePair => [`not planned: ${skip.subject}`, formatSkipReason(skip)]),
     ),
+    plain: [
+      buildParagraph(
+        'success',
+        `${rolledBack === undefined ? `Work on ${formatMachineCounts([...nodePlans, ...machines])}` : `The rollback of ${getShortName(rolledBack)}`} has started`,
+        [reason === undefined ? '' : `the reason is "${reason}"`],
+      ),
+      ...describeMachines(
+        'minor',
+        order.map(([name]) => name),
+        'is in the plan',
+        'are in the plan',
+      ),
+      ...describeMachines(
+        'minor',
+        nodePlans.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : node)),
+        'will reboot',
+      ),
+    ],
   };
 }
 
@@ -494,6 +557,12 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to restart`,
+    plain: [
+      buildParagraph('important', `${step.node} is about to restart`, [
+        'the internet connection will be down for a few minutes',
+        'the run continues by itself',
+      ]),
+    ],
     text: 'The internet connection will be down for a few minutes while this device restarts. The run continues automatically.',
     facts: toNotificationFacts(['why', step.why]),
   };

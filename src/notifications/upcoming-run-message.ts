@@ -16,7 +16,7 @@ import {
   isRollbackUncertain,
 } from '../model/plan/protection.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
-import { buildFullAndBriefNotificationFacts, toNotificationFacts, type NameValuePair } from './message-facts.ts';
+import { toNotificationFacts, type NameValuePair } from './message-facts.ts';
 import { formatMachineCounts, chooseNodeOrMachineLabel } from '../report/status/results.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 import { describeKernelSeriesChange } from '../model/kernels/kernel-waits.ts';
@@ -32,11 +32,17 @@ import {
 import { listUnavailableUpdates } from '../model/packages/approved-versions.ts';
 import { isSecurityUpdate, type WithholdingCause } from '../model/packages/package-set.ts';
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
-import { endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
+import { formatWorkload, endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
-import { cmd, joinText, rich } from '../model/text/rich-text.ts';
+import { type RichText, cmd, joinText, rich } from '../model/text/rich-text.ts';
 import { describeSuspectUpdates } from '../model/packages/suspect-update.ts';
 import { restartRiskCheck } from '../model/restart-facts/restart-risks.ts';
+import { buildParagraph, capitalize, describeMachines, groupBy } from './plain/sentences.ts';
+import { describeBlockers } from './plain/pause.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
+import { isSkipExpected } from '../engine/outcome/unpatched-machines.ts';
+import { getShortName } from '../report/status/problem-text.ts';
+import { formatList } from '../model/text/format.ts';
 
 export interface PlanApprovalStatus {
   /** The stored approval. It is missing if no plan has been approved. */
@@ -58,6 +64,16 @@ export interface UpcomingRun {
   readonly earlier: readonly RunState[];
 }
 
+/** A fact for webhooks, followed by the paragraphs that say it to people. */
+type NoticeLine = readonly [...NameValuePair, ...Paragraph[]];
+
+function toContent(lead: readonly Paragraph[], lines: readonly NoticeLine[]): Pick<NotificationMessage, 'facts' | 'plain'> {
+  return {
+    facts: toNotificationFacts(...lines.map(([name, value]): NameValuePair => [name, value])),
+    plain: [...lead, ...lines.flatMap(([, , ...paragraphs]) => paragraphs)],
+  };
+}
+
 export function buildUpcomingRunNotification(
   origin: Pick<NotificationMessage, 'cluster' | 'host'>,
   atMs: number,
@@ -66,7 +82,8 @@ export function buildUpcomingRunNotification(
   const { nodePlans, machines = [] } = plan;
   const base = { ...origin, ...omitUndefined({ schedule: plan.schedule?.name }), atMs, kind: 'planned' as const };
   const when = formatWeekdayTime(startsMs);
-  const what = `${when}: ${formatMachineCounts([...nodePlans, ...machines])}`;
+  const counts = formatMachineCounts([...nodePlans, ...machines]);
+  const what = `${when}: ${counts}`;
   const blocker = findings.find(isBlockingFinding);
   const skip: NameValuePair = ['to skip it', cmd`proxroll hold --cluster --until ${formatNextDay(startsMs)}`];
   const kernels = listKernelFacts(plan, findings);
@@ -78,24 +95,35 @@ export function buildUpcomingRunNotification(
       nodePlans.some(({ node, rebootReasons }) => node === subject && rebootReasons.length > 0),
   );
   const risks = [...missingDrivers, ...findings.filter((finding) => finding.check === restartRiskCheck && !isBlockingFinding(finding))];
-  const leftOut = limits.map(({ headline, advice }): NameValuePair => ['left out', rich`${headline}; ${advice}`]);
-  // Mail names every machine that is interrupted, whereas chat services limit the length of a field.
-  const buildFacts = (before: readonly NameValuePair[], after: readonly NameValuePair[]) => {
-    const list = (formatNames: NameListFormatter) => [
+  const leftOut = limits.map(({ headline, advice }): NoticeLine => [
+    'left out',
+    rich`${headline}; ${advice}`,
+    buildParagraph('important', capitalize(headline), [], advice),
+  ]);
+  const buildContent = (lead: readonly Paragraph[], before: readonly NoticeLine[], after: readonly NoticeLine[] = []) =>
+    toContent(lead, [
       ...before,
       ...leftOut,
-      ...risks.map(({ headline, evidence, advice }): NameValuePair => ['restart', rich`${headline} (${evidence}); ${advice}`]),
-      ...listSuspectFacts(plan, formatNames),
-      ...listInterruptionFacts(approval?.admittedPlan ?? plan, missingDrivers, earlier, formatNames),
-      ...listProtectionFacts(plan, formatNames),
-      ...(plan.backupJobs === undefined ? [] : [[backupJobsLabel, formatNames(plan.backupJobs.map(formatBackupJob))] as const]),
+      ...risks.map(({ headline, evidence, advice }): NoticeLine => [
+        'restart',
+        rich`${headline} (${evidence}); ${advice}`,
+        buildParagraph('important', capitalize(headline), [evidence], advice),
+      ]),
+      ...listSuspectFacts(plan),
+      ...listInterruptionFacts(approval?.admittedPlan ?? plan, missingDrivers, earlier),
+      ...listProtectionFacts(plan),
+      ...listBackupJobFacts(plan),
       ...kernels,
-      ...listApprovalFacts(plan, formatNames),
+      ...listApprovalFacts(plan),
       ...after,
       skip,
-    ];
-    return buildFullAndBriefNotificationFacts(list(formatAllNames), list(formatTruncatedList));
-  };
+    ]);
+  const announce = (note: string): readonly Paragraph[] => [
+    buildParagraph('important', `${counts} will be patched on ${when}`, [note], rich`it starts by itself; to skip it, run: ${skip[1]}`),
+  ];
+  const askForApproval = (reason: string, command: RichText): readonly Paragraph[] => [
+    buildParagraph('important', `Patching on ${when} needs your approval`, [reason], rich`to approve it, run: ${command}`),
+  ];
   const order = describeOrder(plan);
   if (isEmptyPlan(plan) && isLimitedByApproval(plan))
     return {
@@ -104,7 +132,10 @@ export function buildUpcomingRunNotification(
       outcome: `new approval needed before ${when}: none of the pending updates is approved`,
       text: '',
       code: 'approval',
-      facts: toNotificationFacts(...listApprovalFacts(plan, formatTruncatedList), describeApprovalOfCurrentPlan(plan)),
+      ...toContent(askForApproval('none of the pending updates is approved', describeApprovalOfCurrentPlan(plan)[1]), [
+        ...listApprovalFacts(plan),
+        describeApprovalOfCurrentPlan(plan),
+      ]),
     };
   if (isEmptyPlan(plan) && limits[0] !== undefined)
     return {
@@ -113,7 +144,7 @@ export function buildUpcomingRunNotification(
       outcome: `nothing can be done on ${when}: ${limits[0].headline}`,
       text: '',
       code: limits[0].check,
-      facts: toNotificationFacts(...leftOut),
+      ...toContent([buildParagraph('important', `Nothing can be patched on ${when}`)], leftOut),
     };
   if (isEmptyPlan(plan))
     return {
@@ -121,7 +152,7 @@ export function buildUpcomingRunNotification(
       severity: 'info',
       outcome: `nothing is planned for ${when}, but a new kernel series is available`,
       text: '',
-      facts: toNotificationFacts(...kernels),
+      ...toContent([buildParagraph('important', 'A new kernel series is available', [`nothing is planned for ${when}`])], kernels),
     };
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
@@ -141,11 +172,18 @@ export function buildUpcomingRunNotification(
       outcome: `will not start on ${when}: ${blocker.headline}`,
       text: '',
       code: blocker.check,
-      ...buildFacts([['blocked by', advice], order], []),
+      ...buildContent(
+        [
+          ...describeBlockers(`Patching will not start on ${when}`, findings.filter(isBlockingFinding), plan.schedule?.name),
+          buildParagraph('important', 'If that is fixed in time, the run goes ahead'),
+        ],
+        [['blocked by', advice], order],
+      ),
     };
   }
   const severity = limits.length + missingDrivers.length === 0 ? 'info' : 'warning';
-  if (approval === undefined) return { ...base, severity, outcome: `planned for ${what}`, text: '', ...buildFacts([order], []) };
+  if (approval === undefined)
+    return { ...base, severity, outcome: `planned for ${what}`, text: '', ...buildContent(announce(''), [order]) };
   const { approval: approvedPlan, difference } = approval;
   const approved =
     approvedPlan === undefined
@@ -157,18 +195,20 @@ export function buildUpcomingRunNotification(
       severity: losesSecurityUpdate(plan) ? 'warning' : severity,
       outcome: `approved for ${what}`,
       text: `This plan was ${approved}.`,
-      ...buildFacts([], []),
+      ...buildContent(announce(`this plan was ${approved}`), []),
     };
+  const approve: NameValuePair = isPartialPlan(plan)
+    ? describeApprovalOfCurrentPlan(plan)
+    : ['to approve it', cmd`proxroll approve ${computePlanDigest(plan)}`];
+  const reason =
+    difference === undefined ? 'without it, nothing is patched' : `the plan has changed since it was ${approved}; ${difference}`;
   return {
     ...base,
     severity: 'warning',
     outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
     text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
-    ...buildFacts(
-      [order],
-      [isPartialPlan(plan) ? describeApprovalOfCurrentPlan(plan) : ['to approve it', cmd`proxroll approve ${computePlanDigest(plan)}`]],
-    ),
+    ...buildContent(askForApproval(reason, approve[1]), [order], [approve]),
   };
 }
 
@@ -177,62 +217,91 @@ function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
 }
 
 /** Names the machines on which the run leaves work out, because it keeps to the approved plan. */
-function listApprovalFacts(plan: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
-  const describe = (wanted: WithholdingCause, name: string, what: string): readonly NameValuePair[] => {
-    const affected = listUpdatesLeftByApproval(plan).filter(({ withheld }) => withheld.some(({ cause }) => cause === wanted));
-    return affected.length === 0 ? [] : [[name, `${what} on ${formatNames(affected.map(({ subject }) => subject))}`]];
-  };
-  const waiting = listMachinesLackingApproval(plan);
+function listApprovalFacts(plan: Plan): readonly NoticeLine[] {
+  const describe = (name: string, what: string, titles: readonly string[], predicate: string): readonly NoticeLine[] =>
+    titles.length === 0 ? [] : [[name, `${what} ${formatAllNames(titles)}`, ...describeMachines('important', titles, predicate)]];
+  const listAffected = (wanted: WithholdingCause): readonly string[] =>
+    listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => (withheld.some(({ cause }) => cause === wanted) ? subject : []));
   return [
-    ...describe('not-approved', 'not approved', 'updates'),
-    ...(waiting.length === 0 ? [] : [['needs a new approval', `the update or restart of ${formatNames(waiting)}`] as const]),
-    ...describe('unavailable', 'no longer available', 'approved updates'),
+    ...describe('not approved', 'updates on', listAffected('not-approved'), 'will not get the updates that are newer than the approval'),
+    ...describe(
+      'needs a new approval',
+      'the update or restart of',
+      listMachinesLackingApproval(plan),
+      'will need a new approval for an update or restart',
+    ),
+    ...describe(
+      'no longer available',
+      'approved updates on',
+      listAffected('unavailable'),
+      'will miss approved updates that are no longer available',
+    ),
   ];
+}
+
+function listBackupJobFacts({ backupJobs }: Plan): readonly NoticeLine[] {
+  if (backupJobs === undefined) return [];
+  const jobs = formatAllNames(backupJobs.map(formatBackupJob));
+  return [[backupJobsLabel, jobs, buildParagraph('minor', `The run lets your backups go first (${jobs})`)]];
 }
 
 function losesSecurityUpdate(plan: Plan): boolean {
   return listUpdatesLeftByApproval(plan).flatMap(listUnavailableUpdates).some(isSecurityUpdate);
 }
 
-function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): NameValuePair {
+function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): NoticeLine {
   const skipped = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
+  const hindered = skippedMachines.flatMap((skip) => (isSkippedAsUpToDate(skip) || isSkipExpected(skip) ? [] : skip.subject));
   const order = [...nodePlans, ...machines].map(({ node }) => node);
   return [
     `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
+    ...describeMachines('minor', order, 'is in the plan', 'are in the plan'),
+    ...describeMachines('important', hindered, 'cannot be patched, and the plan says why'),
   ];
 }
-
-type NameListFormatter = (names: readonly string[]) => string;
 
 function formatAllNames(names: readonly string[]): string {
   return names.join(', ');
 }
 
-function listInterruptionFacts(
-  plan: Plan,
-  missingDrivers: readonly Finding[],
-  earlierRuns: readonly RunState[],
-  formatNames: NameListFormatter,
-): readonly NameValuePair[] {
+function listInterruptionFacts(plan: Plan, missingDrivers: readonly Finding[], earlierRuns: readonly RunState[]): readonly NoticeLine[] {
   const reboots = listPlannedInterruptions(plan).filter(({ kind }) => kind !== 'guest');
   const getCertainty = ({ title, certainty }: PlannedInterruption): PlannedInterruption['certainty'] =>
     missingDrivers.some(({ subject }) => subject === title) ? 'possible' : certainty;
+  const listTitles = (wanted: PlannedInterruption['certainty']) =>
+    reboots.filter((reboot) => getCertainty(reboot) === wanted).map(({ title }) => title);
   const describe = (wanted: PlannedInterruption['certainty'], suffix: string) => {
-    const titles = reboots.filter((reboot) => getCertainty(reboot) === wanted).map(({ title }) => title);
-    return titles.length === 0 ? [] : [`${formatNames(titles)}${suffix}`];
+    const titles = listTitles(wanted);
+    return titles.length === 0 ? [] : [`${formatAllNames(titles)}${suffix}`];
   };
   return [
-    ['reboots', [...describe('certain', ''), ...describe('possible', ' may restart')].join('; ') || 'none expected'],
-    ['guests down', formatExpectedDowntime(plan, earlierRuns, formatNames)],
+    [
+      'reboots',
+      [...describe('certain', ''), ...describe('possible', ' may restart')].join('; ') || 'none expected',
+      ...describeMachines('important', listTitles('certain'), 'will reboot'),
+      ...describeMachines('important', listTitles('possible'), 'may restart'),
+    ],
+    ['guests down', formatExpectedDowntime(plan, earlierRuns), ...describeDowntime(plan, earlierRuns)],
     ...(plan.endedByRestart === undefined
       ? []
-      : [[endedWorkloadsLabel, formatNames(plan.endedByRestart.map(formatEndedWorkloads))] as const]),
+      : [
+          [
+            endedWorkloadsLabel,
+            formatAllNames(plan.endedByRestart.map(formatEndedWorkloads)),
+            ...plan.endedByRestart.map(({ machine, workloads }) =>
+              buildParagraph(
+                'important',
+                `On ${getShortName(machine)}, ${formatList(workloads.map(formatWorkload))} ${endedWorkloadsLabel}`,
+              ),
+            ),
+          ] as const,
+        ]),
   ];
 }
 
 /** Names the versions that have broken another machine, whether the run installs them or leaves them out. */
-function listSuspectFacts({ machines = [], skippedMachines }: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
+function listSuspectFacts({ machines = [], skippedMachines }: Plan): readonly NoticeLine[] {
   const planned = describeSuspectUpdates(machines.flatMap(({ suspects = [] }) => suspects));
   const withheld = [
     ...machines.flatMap(({ set }) => set?.withheld ?? []),
@@ -241,30 +310,58 @@ function listSuspectFacts({ machines = [], skippedMachines }: Plan, formatNames:
     .filter(({ cause, indirect }) => cause === 'failed-elsewhere' && indirect !== true)
     .map(({ name, to }) => `${name} ${to}`);
   return [
-    ...(planned.length === 0 ? [] : [['planned despite a failure', formatNames(planned)] as const]),
-    ...(withheld.length === 0 ? [] : [['held back after a failure elsewhere', formatNames([...new Set(withheld)])] as const]),
+    ...(planned.length === 0
+      ? []
+      : [
+          [
+            'planned despite a failure',
+            formatAllNames(planned),
+            ...planned.map((text) => buildParagraph('important', `${capitalize(text)}, but is in this plan`)),
+          ] as const,
+        ]),
+    ...(withheld.length === 0
+      ? []
+      : [
+          [
+            'held back after a failure elsewhere',
+            formatAllNames([...new Set(withheld)]),
+            ...describeMachines('minor', withheld, 'will be held back after a failure elsewhere'),
+          ] as const,
+        ]),
   ];
 }
 
 /** Names the guests that get a backup, and those that get nothing although their settings ask for a snapshot. */
-function listProtectionFacts({ machines = [] }: Plan, formatNames: NameListFormatter): readonly NameValuePair[] {
-  const describe = (name: string, isAffected: (turn: MachinePlan) => boolean): readonly NameValuePair[] => {
+function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
+  const describe = (name: string, predicate: string, isAffected: (turn: MachinePlan) => boolean): readonly NoticeLine[] => {
     const titles = machines.filter(isAffected).map(({ node }) => node);
-    return titles.length === 0 ? [] : [[name, formatNames(titles)]];
+    return titles.length === 0 ? [] : [[name, formatAllNames(titles), ...describeMachines('minor', titles, predicate)]];
   };
   return [
-    ...describe('backup first', (turn) => findPlannedBackup(turn) !== undefined),
-    ...describe('frozen for the backup', (turn) => findPlannedBackup(turn)?.freeze === 'copy'),
-    ...describe('other ZFS snapshots may prevent a rollback', isRollbackUncertain),
-    ...describe('data server, so no automatic rollback', (turn) => findPlannedDataServer(turn) !== undefined),
-    ...describe('no rollback after database writes', (turn) => findReasonForNoSave(turn) !== undefined),
-    ...describe('snapshot not kept afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),
-    ...describe('no snapshot or backup', (turn) => findPlannedBackup(turn) === undefined && findReasonForNoSnapshot(turn) !== undefined),
+    ...describe('backup first', 'will be backed up first', (turn) => findPlannedBackup(turn) !== undefined),
+    ...describe('frozen for the backup', 'will be frozen for the backup', (turn) => findPlannedBackup(turn)?.freeze === 'copy'),
+    ...describe('other ZFS snapshots may prevent a rollback', 'may get no rollback, because of other ZFS snapshots', isRollbackUncertain),
+    ...describe(
+      'data server, so no automatic rollback',
+      'will get no automatic rollback, to protect the data of others',
+      (turn) => findPlannedDataServer(turn) !== undefined,
+    ),
+    ...describe(
+      'no rollback after database writes',
+      'will get no rollback after database writes',
+      (turn) => findReasonForNoSave(turn) !== undefined,
+    ),
+    ...describe('snapshot not kept afterwards', 'will keep no snapshot afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),
+    ...describe(
+      'no snapshot or backup',
+      'will get neither a snapshot nor a backup',
+      (turn) => findPlannedBackup(turn) === undefined && findReasonForNoSnapshot(turn) !== undefined,
+    ),
   ];
 }
 
 /** Names a new kernel series with what it endangers on each machine, and the kernels that wait for the lead node. */
-function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]): readonly NameValuePair[] {
+function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]): readonly NoticeLine[] {
   const describe = (check: string) =>
     groupSimilarFindings(findings.filter((finding) => finding.check === check)).map(([first, ...similar]) => {
       const others = similar.length === 0 ? '' : `; the same for ${formatTruncatedList(similar.map(({ subject }) => subject))}`;
@@ -274,8 +371,10 @@ function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]):
     set?.kernelSeries === undefined ? [] : `${node} ${describeKernelSeriesChange(set)}`,
   );
   return [
-    ...[...describe('kernel-series'), ...onMachines].slice(0, maxSeriesFacts).map((text): NameValuePair => ['kernel series', text]),
-    ...describe('lead-node').map((text): NameValuePair => ['lead node', text]),
+    ...[...describe('kernel-series'), ...onMachines]
+      .slice(0, maxSeriesFacts)
+      .map((text): NoticeLine => ['kernel series', text, buildParagraph('important', capitalize(text))]),
+    ...describe('lead-node').map((text): NoticeLine => ['lead node', text, buildParagraph('minor', capitalize(text))]),
   ];
 }
 
@@ -283,22 +382,46 @@ function listKernelFacts({ machines = [] }: Plan, findings: readonly Finding[]):
 const maxSeriesFacts = 8;
 
 /** Describes which guests the plan interrupts, and for how long. */
-export function formatExpectedDowntime(
-  plan: Plan,
-  earlierRuns: readonly RunState[],
-  formatNames: NameListFormatter = formatAllNames,
-): string {
+export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunState[]): string {
   const titles = new Map<string, string[]>();
   for (const { title, for: time } of estimateGuestDowntimes(plan, earlierRuns)) {
     const labels = { restart: 'briefly', possible: 'may restart', freeze: 'may be frozen for a backup', unknown: 'for several minutes' };
     const duration = typeof time === 'string' ? labels[time] : `for about ${formatRoundedMinutes(time)}`;
     titles.set(duration, [...(titles.get(duration) ?? []), title]);
   }
-  // With `drain: when-rebooting`, the plan does not list the guests of a node.
-  const undecided = plan.nodePlans.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
+  return (
+    [...[...titles].map(([duration, names]) => `${formatAllNames(names)} ${duration}`), ...listUndecidedDowntime(plan)].join('; ') || 'none'
+  );
+}
+
+function describeDowntime(plan: Plan, earlierRuns: readonly RunState[]): readonly Paragraph[] {
+  const predicates = {
+    restart: 'will be down briefly',
+    possible: 'may restart',
+    freeze: 'may be frozen for a backup',
+    unknown: 'will be down for several minutes',
+  };
+  const guests = estimateGuestDowntimes(plan, earlierRuns).map(({ title, for: time }) => ({
+    title,
+    predicate: typeof time === 'string' ? predicates[time] : `will be down for about ${formatRoundedMinutes(time)}`,
+  }));
+  return [
+    ...groupBy(guests, ({ predicate }) => predicate).flatMap((group) =>
+      describeMachines(
+        'important',
+        group.map(({ title }) => title),
+        group[0].predicate,
+      ),
+    ),
+    ...listUndecidedDowntime(plan).map((text) => buildParagraph('important', capitalize(text))),
+  ];
+}
+
+/** With `drain: when-rebooting`, the plan does not list the guests of a node. */
+function listUndecidedDowntime({ nodePlans }: Plan): readonly string[] {
+  return nodePlans.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
     ? ['other guests may also have downtime, which is decided just before their node reboots']
     : [];
-  return [...[...titles].map(([duration, names]) => `${formatNames(names)} ${duration}`), ...undecided].join('; ') || 'none';
 }
 
 /**

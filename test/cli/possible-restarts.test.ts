@@ -6,6 +6,7 @@ import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
 import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { toReadableNotification } from '../../src/model/notifications/layout.ts';
 
 const plainUpdate = { name: 'libssl3t64', source: 'openssl', from: '3.5.1-1', to: '3.5.1-1+deb13u1', origin: 'Debian:13.2/stable' };
 const pointReleaseFix = { ...plainUpdate, changelog: ['CVE-2026-1111'] };
@@ -168,15 +169,14 @@ test('does not call a guest or a node that keeps old code up to date, although n
 
 test('names all interrupted guests in a mail, and shortens the list for chat services', async () => {
   const vmids = Array.from({ length: 13 }, (_, index) => 101 + index);
-  const guests = Object.fromEntries(vmids.map((vmid) => [vmid, { kind: 'lxc', name: 'app', on: 'pve1', storage: 'local' } as const]));
+  const guests = Object.fromEntries(
+    vmids.map((vmid) => [vmid, { kind: 'lxc', name: `app${vmid}`, on: 'pve1', storage: 'local' } as const]),
+  );
   const world = { name: 'prod', nodes: { pve1: { newKernel: '6.17.4-2-pve' } }, guests };
   const mail = { send: () => Promise.resolve(), probe: () => Promise.resolve() };
-  const { facts, brief } = await sendNotice(
-    await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.policy.all: shutdown', mail }),
-  );
-  const [full, short] = [facts, brief].map((list) => list?.find(({ name }) => name === 'guests down')?.value);
-  assert.match(String(full), /ct 112 \(app\), ct 113 \(app\) for several minutes$/);
-  assert.match(String(short), /ct 112 \(app\) and 1 more for several minutes$/);
+  const notice = await sendNotice(await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'guests.policy.all: shutdown', mail }));
+  assert.match(String(toReadableNotification(notice, 'mail').text), /app111, app112 and app113 will be down for several minutes\./);
+  assert.match(String(toReadableNotification(notice, 'push').text), /app101, app102 and 11 others will be down for several minutes\./);
 });
 
 test('says that a guest may restart twice if its node stops it too', async () => {

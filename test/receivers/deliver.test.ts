@@ -25,7 +25,8 @@ const post = { http: createHttpClient(), mail: createMailClient() };
 
 const paused = buildMessages(untilPaused).at(-1);
 assert.ok(paused !== undefined);
-const message: NotificationMessage = paused;
+/** Without paragraphs, as in the outbox of an earlier release, nothing but the client keeps a message within its limits. */
+const { plain: _plain, ...message } = paused;
 
 /** Every limit broken at once, in more bytes than characters. */
 const huge: NotificationMessage = {
@@ -466,7 +467,7 @@ test('neutralises active content in a message for every receiver type', () => {
     outcome: odd,
     text: odd,
     facts: [{ name: odd, value: odd }],
-    brief: [{ name: odd, value: odd }],
+    plain: [0, 1].map(() => ({ level: 'urgent', headline: odd, details: [odd], advice: [{ text: odd, command: odd }] })),
   };
   const { subject, text, html } = buildEmail({ to: ['root'] }, given);
   const receivers: readonly Exclude<NotificationReceiver, { kind: 'mail' }>[] = [

@@ -9,6 +9,7 @@ import type { Runtime } from '../../src/engine/context/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
 import type { RunListener } from '../../src/notifications/run-listener.ts';
 import { createAlarmLog } from '../../src/cli/actions/notifications/alarm-log.ts';
+import { getHeadline } from '../../src/model/notifications/layout.ts';
 
 /** The receivers in a scenario need no secrets. */
 const noSecretSources = {
@@ -30,7 +31,8 @@ export async function setUpScenarioReporting(
       receivers,
       clock: site.ports.clock,
       deliver: (receiver, message) => {
-        life.say(`tells ${receiver.name}: ${message.severity}: ${formatNotificationSubject(message)}`);
+        const shown = receiver.kind === 'webhook' ? message : { ...message, outcome: getHeadline(message) };
+        life.say(`tells ${receiver.name}: ${message.severity}: ${formatNotificationSubject(shown)}`);
         return Promise.resolve({ kind: 'delivered' });
       },
       onUndelivered: ({ receiver, why }) => life.say(`${receiver.name} was not told: ${why}`),

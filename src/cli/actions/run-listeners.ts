@@ -1,7 +1,7 @@
 /** Listeners turn the events of a run into notifications and metrics. They never make it fail, and delay it only where it asks to wait for them. */
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
-import type { Alarm, NotificationMessage } from '../../model/notifications/message.ts';
+import type { NotificationMessage } from '../../model/notifications/message.ts';
 import { getClusterName, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { buildUpcomingRunNotification } from '../../notifications/upcoming-run-message.ts';
@@ -35,6 +35,8 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/schedules/schedule-times.ts';
 import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './notifications/schedule-dates.ts';
+import { addPauseParagraphs, addResultParagraphs } from './notifications/run-paragraphs.ts';
+import { awaitsLateNode } from '../../engine/paused-runs/returned-node.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -78,21 +80,20 @@ export function createNotificationListener(
     const message = buildJournalEventNotification(pause.entry, pause.state);
     const { state } = pause;
     const heldUp = schedules.filter((name) => runtime !== undefined && holdsUpSchedule(state, name, runtime.config));
-    notify(withOutcomes(message && addHeldUpSchedules(message, describePausedRun(state), heldUp), state));
+    notify(withOutcomes(message && addHeldUpSchedules(addPauseParagraphs(message, state), describePausedRun(state), heldUp), state));
   };
   const waitForRevert = async (current: NonNullable<typeof pause>): Promise<void> => {
     await clock.sleep(pauseMessageDelayMs, current.sent.signal);
     if (listGuestsStoppedByRun(current.state).length > 0) await clock.sleep(guestStartDelayMs, current.sent.signal);
   };
   /** Sends the message that a run has ended, also to everybody who was alarmed about that run. */
-  const notifyEnd = (message: NotificationMessage | undefined, state: RunState): void => {
-    const sendAfter = (recorded: readonly Alarm[]): void => {
-      const followsUp = [...listJournaledAlarms(state), ...recorded];
-      notify(withOutcomes(message && followsUp.length > 0 ? { ...message, followsUp } : message, state));
-    };
-    // Only an earlier process can have recorded an alarm.
-    if (state.run === begunHere) sendAfter([]);
-    else pending = pending.then(() => alarms.read(state.run)).then(sendAfter);
+  const notifyEnd = (message: NotificationMessage, state: RunState): void => {
+    notifyNews(async () => {
+      // Only an earlier process can have recorded an alarm.
+      const followsUp = [...listJournaledAlarms(state), ...(state.run === begunHere ? [] : await alarms.read(state.run))];
+      const worded = isRunOver(state) ? await addResultParagraphs(message, state, alarms, runtime) : message;
+      return [withOutcomes(followsUp.length > 0 ? { ...worded, followsUp } : worded, state) ?? worded];
+    });
   };
   const news = createNewsFilter({
     alarms,
@@ -112,7 +113,7 @@ export function createNotificationListener(
     }
     notifyNews(async () => {
       const followsUp = [...listJournaledAlarms(state), ...(await alarms.read(state.run))];
-      const dated = await addNextAttemptAfterRun(message, state, runtime);
+      const dated = await addNextAttemptAfterRun(await addResultParagraphs(message, state, alarms, runtime), state, runtime);
       const result = withOutcomes(followsUp.length === 0 ? dated : { ...dated, followsUp }, state) ?? dated;
       // After an earlier process, somebody may be waiting for the end of the run.
       const delivery = state.run === begunHere && followsUp.length === 0 ? 'if-news' : 'due';
@@ -185,11 +186,14 @@ export function createNotificationListener(
         const keys = waiting.map((name) => `${run.run}/${name}`);
         return notifyNews(() => news.filterRefusal(withOutcomes(notice, state) ?? notice, 'pause', keys));
       }
-      const message = buildStillPausedNotification(state, clock.now(), occasion, heldUp);
+      const message = buildStillPausedNotification(state, clock.now(), occasion, heldUp, awaitsLateNode(state));
       // The pause itself has been reported. From now on it is part of the weekly reminder.
       if (occasion === 'daily-refresh' && run?.waitsFor === 'operator') {
         const paused: NotificationMessage = { ...message, kind: 'paused', outcome: 'still paused' };
-        const returned = state.returnedNode === undefined ? [] : [buildNodeReturnedNotification(state, state.returnedNode, clock.now())];
+        const returned =
+          state.returnedNode === undefined
+            ? []
+            : [buildNodeReturnedNotification(state, state.returnedNode, clock.now(), awaitsLateNode(state))];
         const key = returned.length === 0 ? state.run : `${state.run}/returned/${state.returnedNode}`;
         return notifyNews(async () =>
           (await news.filterRefusal(paused, 'pause', [key])).flatMap((due) => (due === paused ? returned : due)),

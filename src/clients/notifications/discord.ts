@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
-  toShortNotification,
+  getShownSeverity,
   isSilentNotification,
   formatNotificationSubject,
   type NotificationMessage,
@@ -85,7 +85,7 @@ function buildEmbed(message: NotificationMessage): object {
   );
   let remainingLength = limits.total - title.length - description.length - footer.length;
   const fields: { readonly name: string; readonly value: string }[] = [];
-  for (const fact of toShortNotification(message).facts.slice(0, limits.fields)) {
+  for (const fact of message.facts.slice(0, limits.fields)) {
     const field = {
       name: truncateWithEllipsis(escapeMarkdown(fact.name), limits.name),
       value: truncateWithEllipsis(escapeMarkdown(String(fact.value)), limits.value),
@@ -98,7 +98,7 @@ function buildEmbed(message: NotificationMessage): object {
     title,
     // Discord rejects an empty description.
     ...(description === '' ? {} : { description }),
-    color: colours[message.severity],
+    color: colours[getShownSeverity(message)],
     timestamp: new Date(message.atMs).toISOString(),
     fields,
     footer: { text: footer },

@@ -2,12 +2,11 @@
 import { z } from 'zod';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
-  toShortNotification,
-  isSilentNotification,
+  getPushPriority,
+  type PushPriority,
   formatPlainTextBody,
   formatNotificationSubject,
   type NotificationMessage,
-  type NotificationSeverity,
 } from '../../model/notifications/message.ts';
 import type { DeliveryResult, GotifyReceiver } from '../../model/notifications/receiver.ts';
 import type { HttpResponse, HttpRequest } from '../../ports/http.ts';
@@ -19,16 +18,16 @@ import {
   buildNotificationProbeRequest,
 } from '../core/web-service.ts';
 
-/** Maps each severity to a Gotify priority. The phone plays a sound at priority 4 or higher, and keeps ringing at 8 or higher. */
-const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 4, warning: 5, error: 8 };
+/** The phone plays a sound at priority 4 or higher, and keeps ringing at 8 or higher. */
+const priorities: Readonly<Record<PushPriority, number>> = { silent: 2, normal: 5, top: 8 };
 
 export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, message: NotificationMessage): HttpRequest {
-  const text = formatPlainTextBody(toShortNotification(message));
+  const text = formatPlainTextBody(message);
   // Gotify rejects an empty message, so the outcome is sent instead if there is no text.
   const body = {
     title: truncateWithEllipsis(toSingleLine(formatNotificationSubject(message)), 250),
     message: text === '' ? message.outcome : text,
-    priority: isSilentNotification(message) ? 2 : priorities[message.severity],
+    priority: priorities[getPushPriority(message)],
   };
   return buildJsonPostRequest(`${server}/message`, body, { 'x-gotify-key': token }, trusts);
 }

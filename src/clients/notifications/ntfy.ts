@@ -3,8 +3,9 @@ import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
-  toShortNotification,
-  isSilentNotification,
+  getShownSeverity,
+  getPushPriority,
+  type PushPriority,
   formatPlainTextBody,
   formatNotificationSubject,
   type NotificationMessage,
@@ -26,8 +27,8 @@ const maxTitleLength = 250;
 /** ntfy allows at most three action buttons (server/actions.go). */
 const maxActions = 3;
 
-/** Maps each severity to an ntfy priority. In ntfy, priority 2 is silent, 3 is the default, and 5 keeps the phone ringing. */
-const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 3, warning: 4, error: 5 };
+/** In ntfy, priority 2 is silent, 3 is the default, and 5 keeps the phone ringing. */
+const priorities: Readonly<Record<PushPriority, number>> = { silent: 2, normal: 3, top: 5 };
 /** ntfy shows these tags as emojis before the title. */
 const tags: Readonly<Record<NotificationSeverity, string>> = { info: 'information_source', warning: 'warning', error: 'rotating_light' };
 
@@ -36,9 +37,9 @@ export function buildNtfyRequest({ server, topic, token, click, trusts }: NtfyRe
   const body = {
     topic,
     title: truncateWithEllipsis(toSingleLine(formatNotificationSubject(message)), maxTitleLength),
-    message: truncateToBytes(formatPlainTextBody(toShortNotification(message)), maxMessageBytes),
-    priority: isSilentNotification(message) ? 2 : priorities[message.severity],
-    tags: [message.kind === 'finished' && message.severity === 'info' ? 'white_check_mark' : tags[message.severity], 'proxroll'],
+    message: truncateToBytes(formatPlainTextBody(message), maxMessageBytes),
+    priority: priorities[getPushPriority(message)],
+    tags: [message.kind === 'finished' && message.severity === 'info' ? 'white_check_mark' : tags[getShownSeverity(message)], 'proxroll'],
     ...omitUndefined({ click: click ?? links[0]?.url }),
     ...(links.length === 0 ? {} : { actions: links.slice(0, maxActions).map((link) => ({ action: 'view', ...link })) }),
   };

@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
-  toShortNotification,
   isSilentNotification,
   formatPlainTextBody,
   formatNotificationSubject,
@@ -24,7 +23,7 @@ const maxTextLength = 4096;
 
 /** The text is sent without `parse_mode`, so that nothing in a machine's name or output is interpreted as markup. */
 export function buildTelegramRequest(receiver: TelegramReceiver, message: NotificationMessage): HttpRequest {
-  const text = `${toSingleLine(formatNotificationSubject(message))}\n\n${formatPlainTextBody(toShortNotification(message))}`;
+  const text = `${toSingleLine(formatNotificationSubject(message))}\n\n${formatPlainTextBody(message)}`;
   return buildJsonPostRequest(buildMethodUrl(receiver, 'sendMessage'), {
     chat_id: receiver.chatId,
     text: truncateWithEllipsis(text, maxTextLength),

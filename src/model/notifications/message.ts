@@ -3,6 +3,7 @@ import { toSingleLineText, toSingleLine, stripControlCharacters } from '../text/
 import type { NamedMachineOutcome, RunOutcome } from '../run/outcome.ts';
 import type { AdviceStep } from '../text/advice-steps.ts';
 import { replaceInText, type RichText } from '../text/rich-text.ts';
+import type { Paragraph } from './paragraph.ts';
 
 /**
  * The kinds of notification. `planned` is sent a day before the timer starts a run, `blocked` when a run is not allowed to start, and
@@ -59,14 +60,14 @@ export interface NotificationMessage {
   readonly atMs: number;
   /** A short headline without a full stop, such as `run paused at pve2 drain`. */
   readonly outcome: string;
-  /** A headline that names what is new. It replaces `outcome` for every receiver but a webhook. */
-  readonly news?: string;
   /** Set if the message only says that the timer does its usual work. People get it only if they have asked for its kind. */
   readonly isRoutine?: true;
   readonly text: RichText;
   readonly facts: readonly NotificationFact[];
-  /** A shorter replacement for `facts` that is used on small screens. */
-  readonly brief?: readonly NotificationFact[];
+  /** What people read instead of `outcome`, `text` and `facts`, which stay as they are for the programs behind webhooks. */
+  readonly plain?: readonly Paragraph[];
+  /** The run's report in the web UI. */
+  readonly reportUrl?: string;
   /** The code of the failed check, the pause or the exit status. `proxroll explain` documents each code. */
   readonly code?: string;
   readonly links?: readonly NotificationLink[];
@@ -110,16 +111,15 @@ export function formatPlainTextBody({ text, facts, run }: Pick<NotificationMessa
   ].join('\n\n');
 }
 
-/** Returns the short form of a notification, for push services and chat channels. */
-export function toShortNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
-  return brief === undefined ? message : { ...message, facts: brief };
+export function hasReport({ kind, run }: NotificationMessage): boolean {
+  return run !== undefined && (kind === 'finished' || kind === 'abandoned');
 }
 
 /**
  * Removes control characters from a notification, which may quote output from other machines. Each name-value pair in `facts` becomes a
  * single line, while `text` keeps its line breaks.
  */
-export function sanitizeNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
+export function sanitizeNotification(message: NotificationMessage): NotificationMessage {
   const lines = (text: string) => text.split('\n').map(stripControlCharacters).join('\n');
   const sanitizeFacts = (facts: readonly NotificationFact[]) =>
     facts.map(({ name, value }) => ({ name: toSingleLine(name), value: toSingleLineText(value) }));
@@ -128,17 +128,31 @@ export function sanitizeNotification({ brief, ...message }: NotificationMessage)
     outcome: lines(message.outcome),
     text: replaceInText(message.text, lines),
     facts: sanitizeFacts(message.facts),
-    ...(brief === undefined ? {} : { brief: sanitizeFacts(brief) }),
   };
 }
 
+export type PushPriority = 'silent' | 'normal' | 'top';
+
 /**
- * Returns true if the notification is not urgent and should arrive without a sound. Scheduled runs, their advance notices and the reminders
- * of a drained node usually happen at night, when a phone should not wake its owner.
+ * Only what is down or waits for a person has the top priority. Results, advance notices and the reminders of a drained node usually come
+ * at night, so they are silent otherwise.
  */
-export function isSilentNotification({ kind, severity, code }: Pick<NotificationMessage, 'kind' | 'severity' | 'code'>): boolean {
-  if (code === 'node.drained') return true;
-  return kind !== 'test' && (severity === 'info' || kind === 'planned' || (kind === 'finished' && severity !== 'error'));
+export function getPushPriority({ kind, severity, code, plain }: NotificationMessage): PushPriority {
+  if (kind === 'test') return 'normal';
+  if (severity === 'info' || kind === 'planned' || code === 'node.drained') return 'silent';
+  if (plain?.some(({ level }) => level === 'urgent') ?? severity === 'error') return 'top';
+  return kind === 'finished' ? 'silent' : 'normal';
+}
+
+/** The colour of an error is kept for what is urgent, too. */
+export function getShownSeverity(message: NotificationMessage): NotificationSeverity {
+  if (getPushPriority(message) === 'top') return 'error';
+  return message.severity === 'info' ? 'info' : 'warning';
+}
+
+/** A chat service has only one sound, which is therefore its top priority. */
+export function isSilentNotification(message: NotificationMessage): boolean {
+  return message.kind !== 'test' && getPushPriority(message) !== 'top';
 }
 
 export function isSeverityAtLeast(severity: NotificationSeverity, minimum: NotificationSeverity): boolean {

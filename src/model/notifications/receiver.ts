@@ -98,11 +98,6 @@ function wantsRoutineMessages({ kind, about }: Subscription): boolean {
   return kind === 'webhook' || (about.length > 0 && about.join() !== defaultTopics.join());
 }
 
-/** A webhook keeps the run's outcome as its headline, because a program may be reading it. */
-export function chooseHeadline({ kind }: NotificationReceiver, { news, ...message }: NotificationMessage): NotificationMessage {
-  return news === undefined || kind === 'webhook' ? message : { ...message, outcome: news };
-}
-
 function listTopics({ kind, severity, isOwnReboot, hadEmptyPlan }: RoutedMessage): readonly NotificationTopic[] {
   if (isOwnReboot === true) return [kind, 'own-reboot'];
   if (kind === 'abandoned') return [kind, 'result'];

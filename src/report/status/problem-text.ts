@@ -16,6 +16,8 @@ export type Urgency = 'down' | 'waits' | 'none';
 export interface ProblemText {
   /** A clause that names the machine, without a full stop. */
   readonly headline: string;
+  /** What the headline says of the machine. */
+  readonly condition: string;
   /** One or two sentences. They may quote the machine. */
   readonly details: readonly string[];
   /** The best way forward. A text before a command has no closing punctuation, and any further step only adds a command. */
@@ -31,6 +33,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
   const toSentence = (text: string): string => `${capitalizeSentence(text, [machine])}${/[.…]$/.test(text) ? '' : '.'}`;
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
+    condition,
     details: [describeCause(problem), describeConsequence(problem, nowMs)].flatMap((text) => (text ? toSentence(text) : [])),
     advice: chooseAdvice(problem, nowMs).map((step) => ({
       ...step,

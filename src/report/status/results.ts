@@ -260,12 +260,20 @@ function describeFailedMachines(state: RunState): readonly string[] {
 
 /** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */
 export function describeCompletedWork(rows: readonly MachineStatusRow[], state: RunState): readonly string[] {
-  const { rebootOnly, rollback, guestRollback } = state;
+  const { rollback, guestRollback } = state;
   if (guestRollback !== undefined)
     return wasRolledBack(guestRollback.title, state)
       ? [`${guestRollback.title} rolled back to ${formatGuestRollbackTarget(guestRollback)}`]
       : [];
   if (rollback !== undefined) return [`${rollback.node} rolled back to ${formatRollbackTarget(rollback)}`];
+  return groupCompletedWork(rows, state).map(({ verb, machines }) => `${formatMachineCounts(machines)} ${verb}`);
+}
+
+/** Groups the changed machines by what was done to them, such as `patched` or `renewed`. */
+export function groupCompletedWork(
+  rows: readonly MachineStatusRow[],
+  { rebootOnly }: RunState,
+): readonly { readonly verb: string; readonly machines: readonly MachineStatusRow[] }[] {
   const changed = rows.filter(
     ({ status, done, stage }) =>
       status === 'done' &&
@@ -277,7 +285,7 @@ export function describeCompletedWork(rows: readonly MachineStatusRow[], state: 
     if (row.done !== undefined && ranOnlyUpdateCommand(row.done)) return 'checked after the update command';
     return rebootOnly !== undefined && row.done?.rebooted === true ? 'rebooted' : getStageWording(row)[1];
   };
-  return [...new Set(changed.map(getVerb))].map((word) => `${formatMachineCounts(changed.filter((row) => getVerb(row) === word))} ${word}`);
+  return [...new Set(changed.map(getVerb))].map((verb) => ({ verb, machines: changed.filter((row) => getVerb(row) === verb) }));
 }
 
 /** Formats the first line of the status and the report, for example `2 nodes patched in 6 min 43 s`. */

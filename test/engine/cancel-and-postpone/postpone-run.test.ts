@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { World } from '../../../sim/world/world.ts';
 import { container, installUnattended, newKernel } from '../schedules/unattended-site.ts';
+import { getHeadline } from '../../../src/model/notifications/layout.ts';
 
 function setInternet({ nodes, allMachines }: World, state: 'up' | 'down'): void {
   for (const { apt, repositories } of [...nodes, ...allMachines])
@@ -61,9 +62,7 @@ test('an outage of two nights is one warning and one resolution', async () => {
   setInternet(world, 'up');
   await until(14);
   assert.deepEqual(
-    messages
-      .filter(({ kind }) => kind !== 'planned')
-      .map(({ severity, news, outcome }) => `${severity}: ${news ?? outcome}`.replaceAll(/ct \d+ \(\w+\)/g, 'GUEST')),
+    messages.filter(({ kind }) => kind !== 'planned').map((message) => `${message.severity}: ${getHeadline(message)}`),
     ['warning: GUEST not patched: it reaches no repository, and 1 more', 'info: resolved: GUEST and GUEST'],
   );
 });

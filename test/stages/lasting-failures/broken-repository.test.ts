@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { app, FailingSite, fix } from './site.ts';
+import { getHeadline } from '../../../src/model/notifications/layout.ts';
 
 const expiredKey = 'The following signatures were invalid: EXPKEYSIG 0123456789ABCDEF';
 
@@ -73,6 +74,7 @@ test('says with the end of one problem that the same guest still needs repair', 
   await site.passNights(1);
   site.getSystem(110).apt.brokenRepositories.clear();
   await site.print('updates', '--refresh');
-  const { news, outcome } = site.nightly.messages.at(-1) ?? assert.fail('nothing was sent');
-  assert.equal(news ?? outcome, 'resolved: ct 110 (web0), formerly "broken repository"; remaining: ct 110 (web0), needs repair');
+  const message = site.nightly.messages.at(-1) ?? assert.fail('nothing was sent');
+  assert.equal(getHeadline(message), 'web0 no longer has a broken package repository, but has another problem');
+  assert.equal(message.outcome, 'resolved: ct 110 (web0), formerly "broken repository"; remaining: ct 110 (web0), needs repair');
 });

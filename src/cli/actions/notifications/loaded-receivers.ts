@@ -61,9 +61,10 @@ export function createNotificationReceiverSet(
 
 /** Removes all configured secrets from a message, so that one receiver's secret is never sent to another receiver. */
 export function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
-  const { outcome, text, facts, brief } = message;
-  const briefField = brief === undefined ? {} : { brief: redactDeep(brief, redact) };
-  return { ...message, outcome: redact(outcome), text: replaceInText(text, redact), facts: redactDeep(facts, redact), ...briefField };
+  const { outcome, text, facts, plain } = message;
+  // A secret may happen to be spelled like a level.
+  const plainField = plain && { plain: plain.map(({ level, ...texts }) => ({ level, ...redactDeep(texts, redact) })) };
+  return { ...message, outcome: redact(outcome), text: replaceInText(text, redact), facts: redactDeep(facts, redact), ...plainField };
 }
 
 /** Tests the connection to each notification receiver, and returns every problem with its position in the configuration file. */

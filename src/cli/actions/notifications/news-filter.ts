@@ -10,7 +10,7 @@ import { computePlanDigest } from '../../../model/plan/plan-digest.ts';
 import { isEmptyPlan, type Plan } from '../../../model/plan/plan.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { defaultScheduleName, getScheduleName } from '../../../model/schedules/run-schedule.ts';
-import { addEndedAlerts, buildAlertNotifications, formatNews } from '../../../notifications/alert-messages.ts';
+import { addEndedAlerts, buildAlertNotifications } from '../../../notifications/alert-messages.ts';
 import type { Alert, AlertChanges, AlertObservation } from '../../../notifications/news-and-reminders.ts';
 import type { UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
 import type { Clock } from '../../../ports/clock.ts';
@@ -20,6 +20,8 @@ import { listMachinesLackingApproval, listUpdatesLeftByApproval } from '../../..
 import { formatHookRecordTitle } from '../../../model/hooks/hook.ts';
 import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import type { StepKind, StepName } from '../../../model/plan/step.ts';
+import { emphasizeNews } from '../../../notifications/plain/result.ts';
+import { needsAttention } from '../../../model/notifications/paragraph.ts';
 
 type Messages = Promise<readonly NotificationMessage[]>;
 
@@ -129,15 +131,14 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       if (isPlain && !isStartReported && !hasChangedMachine(state) && changes.ended.every(isOfMachine)) return describe(message, others);
       const isFrequent = runsMoreThanWeekly(getScheduleName(state));
       const isStillBlocked = state.nodeLimits !== undefined && !hasChangedMachine(state) && changes.ended.length === 0;
-      // The outcome of a run already begins with its failed machines.
-      const news = hasNewError ? undefined : formatNews(shown, changes.ended);
+      const news = shown.map(({ subject }) => subject);
       const added = addsProblems ? describe(message, { begun: shown, ended: [], unwatched: [], reminders: [] }) : [];
       const result: NotificationMessage = {
         ...message,
         facts: [...added.flatMap(({ facts }) => facts), ...message.facts],
         // A known problem is still listed, but alarms nobody again.
         severity: hasNewError ? message.severity : shown.length > 0 ? 'warning' : 'info',
-        ...(news === undefined ? {} : { news: isFrequent ? news : `${news}; ${message.outcome}` }),
+        ...(hasNewError || message.plain === undefined ? {} : { plain: emphasizeNews(message.plain, news) }),
         ...(isPlain && (isFrequent || isStillBlocked) && !hasRebootedNode(state) ? { isRoutine: true } : {}),
       };
       return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
@@ -205,6 +206,7 @@ function toAlerts(message: NotificationMessage, source: Alert['source'], keys: r
     key,
     ...(message.hadEmptyPlan === true ? { hasStableKey: true } : {}),
     label: outcome,
+    plain: message.plain?.filter(needsAttention),
     detail: cause?.text ?? '',
     steps,
     sinceMs: atMs,

@@ -10,6 +10,7 @@ import type { Outbox, OutboxEntry } from '../../../notifications/outbox.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { redactMessage } from './loaded-receivers.ts';
 import { addCommandRanges, restoreCommands, richTextSchema } from '../../../model/text/command-ranges.ts';
+import { paragraphSchema } from '../../../model/notifications/paragraph.ts';
 
 const outboxPath = 'outbox.json';
 
@@ -37,15 +38,16 @@ const messageSchema = z
       .regex(/^[\w-]+$/)
       .optional(),
     schedule: z.string().optional(),
-    brief: z.array(factSchema).optional(),
+    plain: z.array(paragraphSchema).optional(),
+    reportUrl: z.string().optional(),
     code: z.string().optional(),
     links: z.array(z.object({ label: z.string(), url: z.string() })).optional(),
     runOutcome: z.enum(runOutcomes).optional(),
     machines: z.array(z.object({ name: z.string(), outcome: z.enum(machineOutcomes) })).optional(),
   })
-  .transform(({ run, schedule, brief, code, links, runOutcome, machines, ...required }) => ({
+  .transform(({ run, schedule, plain, reportUrl, code, links, runOutcome, machines, ...required }) => ({
     ...required,
-    ...omitUndefined({ run, schedule, brief, code, links, runOutcome, machines }),
+    ...omitUndefined({ run, schedule, plain, reportUrl, code, links, runOutcome, machines }),
   }));
 
 const entrySchema = z.object({ id: z.string(), receiver: z.string(), claimedAtMs: z.number().optional(), message: messageSchema });

@@ -18,6 +18,9 @@ import { readLastStartAttempt } from '../../../engine/stored-runs/last-start.ts'
 import { applyRunSpec } from '../../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../../model/run/run-spec.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { describeLastingPause } from '../../../notifications/plain/pause.ts';
+import { buildParagraph, capitalize } from '../../../notifications/plain/sentences.ts';
+import { awaitsLateNode } from '../../../engine/paused-runs/returned-node.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -29,19 +32,20 @@ export async function recheckAlert(runtime: Runtime, alert: Alert, keys: readonl
     return await (alert.source === 'pause' ? recheckPause(runtime, alert) : recheckStart(runtime, alert, keys));
   } catch (error) {
     const detail = `checking it again has failed: ${error instanceof Error ? error.message : String(error)}`;
-    return { ...alert, label: 'not started', detail, steps: [] };
+    return { ...alert, label: 'not started', detail, steps: [], plain: undefined };
   }
 }
 
 /** Only resuming shows whether the cause of a pause is gone, so the advice for that cause is left out. */
 async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | undefined> {
   const stored = await readRun(ports.store, alert.run ?? '');
-  if (!stored.readable) return { ...alert, detail: 'its journal cannot be read', steps: [] };
+  if (!stored.readable) return { ...alert, detail: 'its journal cannot be read', steps: [], plain: undefined };
   const { paused } = stored.state;
   const run = describePausedRun(stored.state);
   if (run === undefined || paused === undefined) return undefined;
   const detail = `the reason on ${formatDateTime(paused.atMs)} was: ${paused.headline}`;
-  return { ...alert, detail, steps: toAdviceSteps(getHoldUpAdvice(run)) };
+  const plain = [describeLastingPause(stored.state, ports.clock.now(), awaitsLateNode(stored.state), getHoldUpAdvice(run))];
+  return { ...alert, detail, plain, steps: toAdviceSteps(getHoldUpAdvice(run)) };
 }
 
 /** A schedule whose blocker is gone, or shows only at a real start, has still not done its work. */
@@ -52,14 +56,26 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
   const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;
   if (blocker !== undefined) {
     const detail = [blocker.evidence, retry ?? ''].filter((part) => part !== '').join('; ');
-    return { ...alert, label: `not started: ${blocker.headline}`, detail, steps: toAdviceSteps(blocker.advice) };
+    const plain = [
+      buildParagraph(
+        'important',
+        `${capitalize(alert.subject)} still cannot start, because ${blocker.headline}`,
+        [blocker.evidence, retry ?? ''],
+        blocker.advice,
+      ),
+    ];
+    return { ...alert, label: `not started: ${blocker.headline}`, detail, plain, steps: toAdviceSteps(blocker.advice) };
   }
   if (await wasApprovedTooLate(runtime, alert, next)) return undefined;
+  const label = 'has not made up for a missed start';
+  const detail = retry ?? 'the timer tries again at its next time';
+  const advice = rich`to run it now: ${cmd`proxroll run${formatScheduleOption(schedule)}`}`;
   return {
     ...alert,
-    label: 'has not made up for a missed start',
-    detail: retry ?? 'the timer tries again at its next time',
-    steps: [{ text: 'to run it now', command: `proxroll run${formatScheduleOption(schedule)}` }],
+    label,
+    detail,
+    steps: toAdviceSteps(advice),
+    plain: [buildParagraph('important', `${capitalize(alert.subject)} ${label}`, [detail], advice)],
     alarm: { ...alert.alarm, severity: 'warning' },
   };
 }

@@ -12,13 +12,15 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { findEarliestRetryMs } from '../../../engine/outcome/work-due.ts';
 import { findFailedDrain } from '../../../engine/records/failed-drain.ts';
 import { getDrainRetryMs } from '../../../stages/pve/guest-decisions/drain/drain-retry.ts';
+import { addParagraphs, buildParagraph } from '../../../notifications/plain/sentences.ts';
 
 export async function addNextAttempt(
   message: NotificationMessage,
   runtime: Runtime | undefined,
   notBeforeMs?: number,
 ): Promise<NotificationMessage> {
-  const add = (value: string): NotificationMessage => addNotificationFact(message, { name: 'next attempt', value });
+  const add = (value: string, sentence = `The timer tries again on ${value}`): NotificationMessage =>
+    addNotificationFact(addParagraphs(message, buildParagraph('minor', sentence)), { name: 'next attempt', value });
   try {
     const next = runtime && (await readNextAttempt(runtime, message.schedule ?? defaultScheduleName, notBeforeMs));
     if (next === undefined) return message;
@@ -26,7 +28,7 @@ export async function addNextAttempt(
       `${formatWeekdayDateTime(next.atMs)}${next.isRetry && notBeforeMs === undefined ? ', and in each later window until the work is done' : ''}`,
     );
   } catch (error) {
-    return add(`unknown (${String(error)})`);
+    return add(`unknown (${String(error)})`, 'It is unknown when the timer tries again');
   }
 }
 
@@ -47,13 +49,14 @@ export async function listHeldRunMessages(
   hold: ClusterHold,
   runtime: Runtime,
 ): Promise<readonly NotificationMessage[]> {
-  const build = (outcome: string): NotificationMessage => ({
+  const build = (outcome: string, detail: string): NotificationMessage => ({
     ...origin,
     atMs: runtime.ports.clock.now(),
     kind: 'paused',
     severity: 'warning',
     outcome,
     text: '',
+    plain: [buildParagraph('important', 'Patching is on hold', [detail], formatHoldStatus(hold))],
     facts: toNotificationFacts(['seen', String(formatHoldStatus(hold))]),
   });
   try {
@@ -62,9 +65,13 @@ export async function listHeldRunMessages(
     return runs.map(({ run, schedule }) => {
       const atMs = statuses.find(({ lastRun }) => lastRun?.run === run)?.resumesAtMs;
       const when = atMs === undefined ? 'in the first window after the hold' : `on ${formatWeekdayDateTime(atMs)}`;
-      return { ...build(`on hold: the waiting run continues ${when}`), run, ...(schedule === defaultScheduleName ? {} : { schedule }) };
+      return {
+        ...build(`on hold: the waiting run continues ${when}`, `the waiting run continues ${when}`),
+        run,
+        ...(schedule === defaultScheduleName ? {} : { schedule }),
+      };
     });
   } catch (error) {
-    return [build(`on hold, and the waiting runs cannot be read: ${String(error)}`)];
+    return [build(`on hold, and the waiting runs cannot be read: ${String(error)}`, `the waiting runs cannot be read (${String(error)})`)];
   }
 }

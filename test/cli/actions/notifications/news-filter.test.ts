@@ -12,6 +12,8 @@ import type { MachineProblem } from '../../../../src/model/records/open-problems
 import type { Finding } from '../../../../src/model/run/finding.ts';
 import type { UpcomingRun } from '../../../../src/notifications/upcoming-run-message.ts';
 import { began, packages, toRunState, track } from '../../../report/run-fixtures.ts';
+import { getHeadline } from '../../../../src/model/notifications/layout.ts';
+import { describeResult } from '../../../../src/notifications/plain/result.ts';
 
 const dayMs = 86_400_000;
 const wiki = 'ct 110 (wiki)';
@@ -91,12 +93,15 @@ class Site {
     });
     this.last = await this.clock.drive(work(filter));
     return this.last.map(
-      ({ isRoutine, severity, news, outcome }) => `${isRoutine === true ? 'routine ' : ''}${severity}: ${news ?? outcome}`,
+      (sent) =>
+        `${sent.isRoutine === true ? 'routine ' : ''}${sent.severity}: ${sent.kind === 'finished' && sent.severity !== 'error' ? getHeadline(sent) : sent.outcome}`,
     );
   }
 
   finish(more: Partial<RunState> = {}, severity = message.severity): Promise<readonly string[]> {
-    return this.call((filter) => filter.filterResult({ ...message, severity }, { ...timerRun, ...more }, 'if-news'));
+    const state = { ...timerRun, ...more };
+    const plain = [{ level: 'success', headline: 'outcome' } as const, ...describeResult(state, this.problems)];
+    return this.call((filter) => filter.filterResult({ ...message, severity, plain }, state, 'if-news'));
   }
 
   refuse(

@@ -1,0 +1,137 @@
+/** Lays out a message's paragraphs: all of them for a mail, and as many as fit for a push. */
+import { formatScheduleOption } from '../schedules/run-schedule.ts';
+import { separateDestructiveCommands } from '../text/advice-parts.ts';
+import type { AdviceStep } from '../text/advice-steps.ts';
+import { pluralize } from '../text/format.ts';
+import type { TextPart } from '../text/rich-text.ts';
+import { toSingleLine } from '../text/untrusted-text.ts';
+import { formatNotificationSubject, hasReport, type NotificationMessage } from './message.ts';
+import { needsAttention, sortParagraphs, type Paragraph, type Statement } from './paragraph.ts';
+
+/** This includes the title. */
+const maxPushWords = 60;
+const maxHeadlineWords = 25;
+
+export interface MailBlock {
+  /** It is empty if the subject has said it. */
+  readonly lead: string;
+  readonly isEmphasized: boolean;
+  readonly parts: readonly TextPart[];
+}
+
+export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
+  const words = toSingleLine(sortParagraphs(plain)[0]?.headline ?? outcome).split(' ');
+  return `${words.slice(0, maxHeadlineWords).join(' ')}${words.length > maxHeadlineWords ? '…' : ''}`;
+}
+
+export function listMailBlocks(message: NotificationMessage): readonly MailBlock[] {
+  const toBlock = ({ headline, details = [], advice = [] }: Statement, isEmphasized: boolean): MailBlock => ({
+    lead: headline === getHeadline(message) ? '' : toSingleLine(`${headline}.`),
+    isEmphasized,
+    parts: toParts(details, advice),
+  });
+  return sortParagraphs(message.plain ?? [])
+    .flatMap((paragraph) => [
+      toBlock({ ...paragraph, headline: paragraph.fullHeadline ?? paragraph.headline }, needsAttention(paragraph)),
+      ...(paragraph.members ?? []).map((member) => toBlock(member, false)),
+    ])
+    .filter(({ lead, parts }) => lead !== '' || parts.length > 0);
+}
+
+export function formatMailBlock({ lead, parts }: MailBlock): string {
+  return formatParts(lead === '' ? parts : [{ kind: 'prose', text: lead }, ...parts]);
+}
+
+/** Joins adjacent sentences, and gives each command a line of its own. */
+export function formatParts(parts: readonly TextPart[]): string {
+  return parts
+    .map(({ kind, text }, index) => {
+      const separator = index === 0 ? '' : kind === 'prose' && parts[index - 1]?.kind === 'prose' ? ' ' : '\n';
+      return `${separator}${kind === 'command' ? '    ' : ''}${text}`;
+    })
+    .join('');
+}
+
+function toParts(sentences: readonly string[], advice: readonly AdviceStep[]): readonly TextPart[] {
+  const steps: readonly AdviceStep[] = [...sentences.map((text) => ({ text })), ...advice];
+  return separateDestructiveCommands(
+    steps.flatMap(({ text, command }): TextPart[] => [
+      ...(text === '' ? [] : [{ kind: 'prose', text: `${toSingleLine(text)}${command === undefined ? '' : ':'}` } as const]),
+      ...(command === undefined ? [] : [{ kind: 'command', text: toSingleLine(command) } as const]),
+    ]),
+  );
+}
+
+/** Returns the command that shows what the message leaves out. */
+export function getDetailsCommand(message: NotificationMessage): string {
+  const { kind, run, schedule } = message;
+  if (hasReport(message)) return `proxroll report ${run ?? ''}`;
+  return kind === 'planned' ? `proxroll plan${formatScheduleOption(schedule)}` : 'proxroll status';
+}
+
+/** Puts the paragraphs in the place of the fields. A message that an earlier release has left in the outbox has none, and stays as it is. */
+export function toReadableNotification(message: NotificationMessage, form: 'mail' | 'push'): NotificationMessage {
+  if (message.plain === undefined) return message;
+  const { run: _run, ...titled } = { ...message, outcome: getHeadline(message), facts: [] };
+  if (form === 'mail') return { ...titled, text: listMailBlocks(message).map(formatMailBlock).join('\n\n') };
+  return { ...titled, text: formatPushBody(message, maxPushWords - countWords(formatNotificationSubject(titled))) || `${titled.outcome}.` };
+}
+
+/** A push has all of a piece or nothing of it, because half of some advice may be wrong advice. */
+interface Piece {
+  readonly paragraph: Paragraph;
+  readonly role: 'headline' | 'detail' | 'advice';
+  readonly parts: readonly TextPart[];
+  /** A lower rank gets its room first. */
+  readonly rank: number;
+}
+
+function formatPushBody(message: NotificationMessage, maxWords: number): string {
+  const paragraphs = sortParagraphs(message.plain ?? []);
+  const pieces = paragraphs.flatMap(listPieces);
+  const format = (chosen: readonly Piece[]): string => {
+    const omitted = pieces.filter((piece) => !chosen.includes(piece));
+    const isComplete = omitted.length === 0 && !hasReport(message) && paragraphs.every(({ fullHeadline }) => fullHeadline === undefined);
+    const count = omitted.filter(({ role, paragraph }) => role === 'headline' && needsAttention(paragraph)).length;
+    return [
+      ...paragraphs.map((own) => pieces.flatMap((piece) => (piece.paragraph === own && chosen.includes(piece) ? piece.parts : []))),
+      isComplete ? [] : referToDetails(message, count),
+    ]
+      .flatMap((parts) => formatParts(parts) || [])
+      .join('\n');
+  };
+  if (countWords(format(pieces)) <= maxWords) return format(pieces);
+  const chosen: Piece[] = [];
+  for (const piece of [...pieces].sort((a, b) => a.rank - b.rank)) {
+    const { role, paragraph } = piece;
+    const isIntroduced = role === 'headline' || paragraph === paragraphs[0] || chosen.some((other) => other.paragraph === paragraph);
+    if (isIntroduced && countWords(format([...chosen, piece])) <= maxWords) chosen.push(piece);
+  }
+  return format(chosen);
+}
+
+/** The headline of the first paragraph is the title. */
+function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
+  const { level, headline, details = [], advice = [] } = paragraph;
+  const isMain = index === 0 || needsAttention(paragraph);
+  const pieces: readonly Omit<Piece, 'paragraph'>[] = [
+    { role: 'headline', parts: toParts(index === 0 ? [] : [`${headline}.`], []), rank: isMain ? 1 : level === 'success' ? 6 : 7 },
+    ...details.map((text, position) => ({
+      role: 'detail' as const,
+      parts: toParts([text], []),
+      rank: !isMain ? 8 : position > 0 && position === details.length - 1 ? 3 : 4,
+    })),
+    { role: 'advice', parts: toParts([], advice), rank: index === 0 || level === 'urgent' ? 2 : isMain ? 5 : 8 },
+  ];
+  return pieces.flatMap((piece) => (piece.parts.length === 0 ? [] : { ...piece, paragraph }));
+}
+
+function referToDetails(message: NotificationMessage, omittedCount: number): readonly TextPart[] {
+  const what = omittedCount === 0 ? 'details' : `${pluralize(omittedCount, 'more thing')} to check`;
+  if (message.reportUrl !== undefined) return toParts([`For ${what}, see ${message.reportUrl}`], []);
+  return toParts([], [{ text: `For ${what}, run`, command: getDetailsCommand(message) }]);
+}
+
+function countWords(text: string): number {
+  return text.match(/\S+/g)?.length ?? 0;
+}

@@ -1,0 +1,42 @@
+/** Mail and push messages consist of paragraphs in whole sentences. Webhooks get a message's `outcome`, `text` and `facts` instead. */
+import { z } from 'zod';
+import { adviceSchema } from '../records/turn-facts.ts';
+
+/**
+ * - `urgent`: something is down, or waits for a person. Nothing else gets a phone's top priority.
+ * - `important`: the owner should know it or act on it, but need not get up. A push that has no room for it says so.
+ * - `minor`: only a mail has it, unless a push has room to spare.
+ * - `success`: what went well.
+ */
+const paragraphLevels = ['urgent', 'important', 'minor', 'success'] as const;
+export type ParagraphLevel = (typeof paragraphLevels)[number];
+
+const statementSchema = z.object({
+  /** One sentence without its full stop. */
+  headline: z.string(),
+  /** Whole sentences. A push that is short of room prefers the last ones. */
+  details: z.array(z.string()).readonly().optional(),
+  advice: adviceSchema.optional(),
+});
+export type Statement = Readonly<z.infer<typeof statementSchema>>;
+
+export const paragraphSchema = statementSchema.extend({
+  level: z.enum(paragraphLevels),
+  /** The titles of the machines that it is about. */
+  machines: z.array(z.string()).readonly().optional(),
+  /** If the headline only counts some of its machines, this one names them all, for the body of a mail. */
+  fullHeadline: z.string().optional(),
+  /** What a mail says about single machines of a group. */
+  members: z.array(statementSchema).readonly().optional(),
+});
+export type Paragraph = Readonly<z.infer<typeof paragraphSchema>>;
+
+export function needsAttention({ level }: Paragraph): boolean {
+  return level === 'urgent' || level === 'important';
+}
+
+/** What went well comes last, unless nothing needs attention. The first headline is the message's subject. */
+export function sortParagraphs(paragraphs: readonly Paragraph[]): readonly Paragraph[] {
+  const order: readonly ParagraphLevel[] = paragraphs.some(needsAttention) ? paragraphLevels : ['success', 'minor'];
+  return order.flatMap((wanted) => paragraphs.filter(({ level }) => level === wanted));
+}

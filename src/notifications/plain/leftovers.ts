@@ -1,0 +1,65 @@
+/** Words what a run has left for the owner: its temporary changes and its warnings. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
+import type { Paragraph, ParagraphLevel } from '../../model/notifications/paragraph.ts';
+import { isChangeInPlace } from '../../model/run/temporary-change.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { getShortName } from '../../report/status/problem-text.ts';
+import { listGuestsStoppedByRun } from '../../report/status/results.ts';
+import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
+import { groupStatements, type MachineStatement } from './problems.ts';
+import { buildParagraph, capitalize, describeMachines, groupBy } from './sentences.ts';
+
+export function describeStoppedGuests(state: RunState, level: ParagraphLevel = 'urgent'): readonly Paragraph[] {
+  const titles = state.temporaryChanges.flatMap((change) =>
+    'vmid' in change && listGuestsStoppedByRun({ ...state, temporaryChanges: [change] }).length > 0 ? change.title : [],
+  );
+  return describeMachines(level, titles, 'is down', 'are down');
+}
+
+/** Nothing undoes these any more, so a mail lists each with its command. */
+export function describeChangesLeft(state: RunState): readonly Paragraph[] {
+  const members = state.temporaryChanges.filter(isChangeInPlace).map((change) => {
+    const { what, byHand } = getTemporaryChangeStatus(change, state);
+    return buildParagraph('minor', capitalize(what), [], byHand);
+  });
+  if (members.length === 0) return [];
+  return [{ level: 'urgent', headline: `You must undo ${pluralize(members.length, 'temporary change')} by hand`, members }];
+}
+
+export function describeUnlocks({ warnings }: RunState): readonly Paragraph[] {
+  return groupStatements(
+    warnings
+      .filter(({ needsUnlock }) => needsUnlock === true)
+      .map(({ subject, headline }): MachineStatement => ({
+        ...buildParagraph('urgent', '', [headline]),
+        machine: subject,
+        predicates: ['needs you to unlock it', 'need you to unlock them'],
+      })),
+  );
+}
+
+/** A doubt and remaining work are left out, because they are part of their machine's turn. */
+export function describeWarnings(state: RunState): readonly Paragraph[] {
+  const warnings = state.warnings.filter(
+    ({ subject, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
+      needsUnlock !== true && !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
+  );
+  return groupBy(warnings, ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap((group) => {
+    const [{ subject, headline, advice }] = group;
+    const machines = group.map((warning) => warning.subject);
+    const isRolledBack = wasRolledBack(subject, state);
+    // After an automatic rollback, the guest's problem has the better advice.
+    const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
+    const paragraph = { ...buildParagraph(isRolledBack ? 'minor' : 'important', '', [headline], steps), machines };
+    if (group.length > 1)
+      return describeMachines(paragraph.level, machines, 'has a warning', 'have a warning').map((lead) => ({ ...paragraph, ...lead }));
+    return { ...buildParagraph(paragraph.level, nameSubject(subject, headline), [], steps), machines };
+  });
+}
+
+/** Some causes name their machine, and others say "it". */
+export function nameSubject(subject: string, clause: string): string {
+  if (clause.startsWith(subject)) return clause;
+  return subject === 'cluster' || clause.includes(subject) ? capitalize(clause) : `On ${getShortName(subject)}, ${clause}`;
+}

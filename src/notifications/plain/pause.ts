@@ -1,0 +1,66 @@
+/** Words a pause or a blocked start: what is down, who or what the run waits for, and what to do. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import type { Paragraph } from '../../model/notifications/paragraph.ts';
+import { describePauseWaitCondition, getPauseCodeProperties } from '../../model/run/pause.ts';
+import { isChangeInPlace } from '../../model/run/temporary-change.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { cmd, rich } from '../../model/text/rich-text.ts';
+import { describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
+import { buildParagraph, capitalize } from './sentences.ts';
+import { formatPastTime } from '../../report/status/past-times.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+
+/** @param awaitsLateNode - True if the timer continues the run once its node is back. */
+export function describePause(state: RunState, awaitsLateNode = false): readonly Paragraph[] {
+  const count = state.temporaryChanges.filter(isChangeInPlace).length;
+  const changes = `${pluralize(count, 'temporary change is', 'temporary changes are')} still in place`;
+  const [cause, stopped] = [describeCause(state, awaitsLateNode), describeStoppedGuests(state)];
+  return [
+    // A node that is down is the reason why its guests are.
+    ...(state.paused?.code === 'reboot.deadline' ? [...cause, ...stopped] : [...stopped, ...cause]),
+    ...describeUnlocks(state),
+    ...(count === 0 ? [] : [buildParagraph('important', changes, [], rich`for the list, run: ${cmd`proxroll changes`}`)]),
+    ...describeWarnings(state).map((paragraph): Paragraph => ({ ...paragraph, level: 'minor' })),
+  ];
+}
+
+function describeCause({ paused }: RunState, awaitsLateNode: boolean): readonly Paragraph[] {
+  if (paused === undefined) return [buildParagraph('urgent', 'The run is paused, and waits for you')];
+  const { code, headline, evidence, advice } = paused;
+  if (describePauseWaitCondition(code) !== 'you')
+    return [buildParagraph('important', 'Patching is paused until the next maintenance window', [headline, evidence], advice)];
+  // The owner has asked for a pause with a lower severity, or has configured it.
+  const level = getPauseCodeProperties(code).severity === undefined ? 'urgent' : 'important';
+  if (code === 'first-node.done') return [buildParagraph(level, headline, [evidence], advice)];
+  if (!awaitsLateNode) return [buildParagraph(level, `${capitalize(headline)}, so patching waits for you`, [evidence], advice)];
+  return [
+    buildParagraph(level, capitalize(headline), [evidence], advice),
+    buildParagraph('important', 'The timer continues the run once the node is back'),
+  ];
+}
+
+/** Nobody has watched the cause since the pause began, so it is given as a past one. */
+export function describeLastingPause(state: RunState, nowMs: number, awaitsLateNode: boolean, advice = state.paused?.advice): Paragraph {
+  const { atMs = state.lastAtMs, headline = 'of an unknown reason', code = 'asked' } = state.paused ?? {};
+  const waitsFor = awaitsLateNode ? 'a node to come back' : describePauseWaitCondition(code);
+  const level = getPauseCodeProperties(code).severity === undefined ? 'urgent' : 'important';
+  const cause = `the run paused at ${formatPastTime(atMs, nowMs)}, because ${headline}`;
+  return buildParagraph(level, `Patching is still paused, and waits for ${waitsFor}`, [cause], advice);
+}
+
+const maxBlockers = 3;
+
+export function describeBlockers(consequence: string, blockers: readonly Finding[], schedule: string | undefined): readonly Paragraph[] {
+  if (blockers.length === 0) return [buildParagraph('important', consequence)];
+  const rest = `${pluralize(blockers.length - maxBlockers, 'more problem is', 'more problems are')} in the way`;
+  const check = rich`to see them all, run: ${cmd`proxroll check${formatScheduleOption(schedule)}`}`;
+  return [
+    ...blockers
+      .slice(0, maxBlockers)
+      .map(({ headline, evidence, advice }, index) =>
+        buildParagraph('important', index === 0 ? `${consequence}, because ${headline}` : `Also, ${headline}`, [evidence], advice),
+      ),
+    ...(blockers.length > maxBlockers ? [buildParagraph('important', rest, [], check)] : []),
+  ];
+}

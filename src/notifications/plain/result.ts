@@ -1,0 +1,186 @@
+/** Words the end of a run: what is down, what else needs the owner, and one line for what went well. */
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
+import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
+import { isSkipExpected } from '../../engine/outcome/unpatched-machines.ts';
+import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
+import { formatUnexpectedGuestState, needsNoAction } from '../../model/guests/final-guest-state.ts';
+import { listProblemCauses } from '../../model/health/health.ts';
+import { needsAttention, type Paragraph, type ParagraphLevel } from '../../model/notifications/paragraph.ts';
+import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
+import { listSkipCauses } from '../../model/plan/skip-causes.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
+import { listRemainingCauses } from '../../model/run/event.ts';
+import { formatRollbackTarget } from '../../model/run/rollback.ts';
+import { formatList } from '../../model/text/format.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { formatDrainOutcome } from '../../report/status/drain-status.ts';
+import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
+import { formatPastTime } from '../../report/status/past-times.ts';
+import { getShortName } from '../../report/status/problem-text.ts';
+import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
+import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
+import { groupStatements, stateProblems, type MachineStatement } from './problems.ts';
+import { buildParagraph, capitalize, describeMachines, groupBy } from './sentences.ts';
+
+/** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
+export function describeResult(state: RunState, problems: readonly MachineProblem[]): readonly Paragraph[] {
+  const own = groupBy(
+    problems.filter(({ run }) => run === state.run),
+    ({ machine }) => machine,
+  ).map(([worst]) => worst);
+  const explained = own.map(({ machine }) => machine);
+  const remarks = groupBy([...listFinalFindings(state), ...listUnfinishedWork(state)], ({ machine }) => machine)
+    .map(([worst]) => worst)
+    .filter(({ machine }) => !explained.includes(machine));
+  const earlier = problems.filter(
+    ({ machine, kind, run, isUnwatched }) =>
+      run !== state.run && isUnwatched !== true && (kind === 'damage' || !explained.includes(machine)),
+  );
+  const findings = [
+    ...describeStoppedGuests(state),
+    ...describeEarlyEnd(state),
+    ...groupStatements([...stateProblems(own, state.lastAtMs), ...remarks]),
+    ...describeUnlocks(state),
+    ...(state.handover === undefined ? describeChangesLeft(state) : []),
+    ...describeWarnings(state),
+    ...describeFinalCheck(state),
+  ];
+  const mentioned = findings.flatMap(({ machines = [] }) => machines);
+  const summary = summarizeSuccess(state, [...explained, ...remarks.map(({ machine }) => machine)], findings.some(needsAttention));
+  const isAllClear = mentioned.length + earlier.length === 0 && !findings.some(needsAttention);
+  return [
+    ...findings,
+    ...describeMachines(
+      'minor',
+      earlier.map(({ machine }) => machine),
+      'has a problem that is still open',
+      'have problems that are still open',
+    ).map((paragraph) => ({ ...paragraph, advice: [{ text: 'To see what to do, run', command: 'proxroll status' }] })),
+    ...summary.map((headline) => buildParagraph('success', headline, isAllClear ? ['you need to do nothing'] : [])),
+  ];
+}
+
+/** Lets the news head the result of a scheduled run. What the owner knows already is still said, but alarms nobody again. */
+export function emphasizeNews(paragraphs: readonly Paragraph[], news: readonly string[]): readonly Paragraph[] {
+  return paragraphs.map((paragraph) => {
+    const isKnown = needsAttention(paragraph) && paragraph.machines?.some((machine) => news.includes(machine)) === false;
+    return isKnown ? { ...paragraph, level: paragraph.level === 'urgent' ? 'important' : 'minor' } : paragraph;
+  });
+}
+
+function describeEarlyEnd(state: RunState): readonly Paragraph[] {
+  const { phase, postponed, refused, handover, temporaryChanges, manualNode } = state;
+  if (phase !== 'abandoned') return [];
+  if (postponed !== undefined) {
+    const { headline, evidence, advice } = postponed;
+    const details = [evidence, 'the timer will try the remaining work again'];
+    return [buildParagraph('important', `Patching was postponed, because ${headline}`, details, advice && rich`if this lasts, ${advice}`)];
+  }
+  if (handover !== undefined) {
+    const { node } = handover.rollback;
+    const note = `the rollback undoes the changes that keep ${node} out of service; undo any others by hand`;
+    const members = describeChangesLeft(state)[0]?.members;
+    return [{ ...buildParagraph('important', `The run was cancelled for the rollback of ${node}`, members && [note]), members }];
+  }
+  const headline =
+    formatDrainOutcome(state) ?? (refused === undefined ? 'the run was cancelled' : `the run was refused, because ${refused}`);
+  return [
+    buildParagraph('important', capitalize(headline), [
+      manualNode === undefined ? 'updates that were already installed stay, unless they broke a guest' : '',
+      temporaryChanges.length === 0 ? 'no temporary change is left' : '',
+    ]),
+  ];
+}
+
+const predicates = {
+  unhealthy: ['is not working as before', 'are not working as before'],
+  silent: ['no longer answers', 'no longer answer'],
+  down: ['is down', 'are down'],
+  displaced: ['is not where it was planned', 'are not where they were planned'],
+  failed: ['could not be updated', 'could not be updated'],
+  skipped: ['was not patched', 'were not patched'],
+  restart: ['still needs a restart', 'still need a restart'],
+  unfinished: ['has work left', 'have work left'],
+} as const;
+
+function stateCauses(
+  machine: string,
+  level: ParagraphLevel,
+  condition: keyof typeof predicates,
+  causes: readonly Cause[],
+  remedy?: RichText,
+): MachineStatement {
+  const isRestart = causes.every(({ code }) => code === 'restart.due' || code === 'restart.withheld');
+  const own = causes.filter(({ copy }) => copy === undefined);
+  return {
+    ...buildParagraph(level, '', own.map(formatCauseWithoutAdvice), own.find(({ advice }) => advice !== undefined)?.advice ?? remedy),
+    machine,
+    predicates: predicates[isRestart && causes.length > 0 ? 'restart' : condition],
+  };
+}
+
+function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState): readonly MachineStatement[] {
+  const { displacedGuests = [], unreachableNodes = [], unresponsive = [] } = after ?? {};
+  return [
+    ...unreachableNodes.map(({ node, why }) => stateCauses(node, 'urgent', 'silent', [toRemark(why)], 'check its console')),
+    ...unhealthy.map((problem) => stateCauses(problem.subject, 'urgent', 'unhealthy', listProblemCauses(problem))),
+    ...unresponsive.map((problem) =>
+      stateCauses(problem.subject, 'important', 'silent', listProblemCauses(problem), 'check that it works'),
+    ),
+    ...displacedGuests
+      .filter((guest) => !needsNoAction(guest) && !temporaryChanges.some((change) => 'vmid' in change && change.vmid === guest.vmid))
+      .map((guest) =>
+        stateCauses(guest.title, 'important', guest.stopped === true ? 'down' : 'displaced', [
+          toRemark(`it is ${formatUnexpectedGuestState(guest)}`),
+        ]),
+      ),
+  ];
+}
+
+/** A machine that is stopped, on hold, or left to another schedule is only in the report. */
+function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
+  return [
+    ...state.nodesDone
+      .filter((turn) => hasTurnFailed(turn) || listRemainingCauses(turn).length > 0)
+      .map((turn) => {
+        const condition = hasTurnFailed(turn) ? 'failed' : wasTurnSkipped(turn, state) ? 'skipped' : 'unfinished';
+        const mayBeDown = turn.failed === true && (turn.packages > 0 || turn.rebooted) && !wasRolledBack(turn.node, state);
+        return stateCauses(turn.node, mayBeDown ? 'urgent' : 'important', condition, listRemainingCauses(turn));
+      }),
+    ...(state.unfinished ?? []).map((turn) => stateCauses(turn.node, 'important', 'unfinished', listCauses(turn))),
+    ...listSkippedMachines(state)
+      .filter((skip) => state.manualNode === undefined && !isSkippedAsUpToDate(skip) && skip.awaitsNextRestart !== true)
+      .filter((skip) => !isSkipExpected(skip) || skip.onlyNeedsRestart === true || skip.lacksApproval === true)
+      .map((skip) => stateCauses(skip.subject, isSkipExpected(skip) ? 'minor' : 'important', 'skipped', listSkipCauses(skip), skip.remedy)),
+  ];
+}
+
+function describeFinalCheck({ after }: RunState): readonly Paragraph[] {
+  const onBadQemu = after?.isQemuRolledBack === true ? after.oldQemu.map(({ title }) => title) : [];
+  return [
+    ...describeMachines('important', onBadQemu, 'must be shut down and started to leave the bad QEMU'),
+    ...(after?.uncheckedReason === undefined
+      ? []
+      : [buildParagraph('important', 'Some guests could not be checked', [after.uncheckedReason], cmd`proxroll check`)]),
+  ];
+}
+
+/** @param troubled - These machines have a paragraph of their own, and do not count as patched. */
+function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindings: boolean): readonly string[] {
+  const { phase, rollback, guestRollback, manualNode, lastAtMs } = state;
+  if (guestRollback !== undefined && wasRolledBack(guestRollback.title, state))
+    return [`${getShortName(guestRollback.title)} was rolled back to its state of ${formatPastTime(guestRollback.snapshotAtMs, lastAtMs)}`];
+  if (phase !== 'finished' && (rollback ?? manualNode) !== undefined) return [];
+  if (rollback !== undefined) return [`${rollback.node} was rolled back to ${formatRollbackTarget(rollback)}`];
+  if (manualNode !== undefined) return [formatDrainOutcome(state) ?? ''];
+  const rows = buildMachineStatusRows(state).filter(({ node }) => !troubled.includes(node));
+  const clauses = groupCompletedWork(rows, state).map(({ verb, machines }) => {
+    const [first, second] = machines;
+    if (second !== undefined) return `${formatMachineCounts(machines)} were ${verb}`;
+    return `${getShortName(first?.node ?? '')} was ${verb}`;
+  });
+  if (clauses.length > 0) return [formatList(clauses)];
+  return hasFindings ? [] : ['The run had nothing to install'];
+}

@@ -1,0 +1,135 @@
+/** What the owner of one server reads after a bad night, in the mail and on each push service. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestSpec } from '../../sim/world/spec.ts';
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
+import { buildNotificationRequest } from '../../src/notifications/delivery.ts';
+import { buildEmail } from '../../src/notifications/email.ts';
+import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
+import type { MachineProblem } from '../../src/model/records/open-problems.ts';
+import { describeResult } from '../../src/notifications/plain/result.ts';
+import { began, toRunState } from '../report/run-fixtures.ts';
+
+const receiver = {
+  name: 'phone',
+  severity: 'info',
+  about: [],
+  server: 'https://push.example',
+  url: 'https://push.example/hook',
+  topic: 't',
+  token: 't',
+  chatId: '1',
+} as const;
+
+const emptyResult: NotificationMessage = {
+  kind: 'finished',
+  severity: 'error',
+  cluster: '',
+  host: 'pve1',
+  run: 'tonight',
+  atMs: 0,
+  outcome: '',
+  text: '',
+  facts: [],
+};
+
+function buildPush(kind: 'ntfy' | 'gotify' | 'telegram' | 'discord', message: NotificationMessage): Record<string, string> {
+  return JSON.parse(buildNotificationRequest({ ...receiver, kind }, message).body ?? '') as Record<string, string>;
+}
+
+function listPriorities(message: NotificationMessage): readonly unknown[] {
+  return [
+    buildPush('ntfy', message)['priority'],
+    buildPush('gotify', message)['priority'],
+    buildPush('telegram', message)['disable_notification'],
+    buildPush('discord', message)['flags'],
+  ];
+}
+
+function readLastMessage(site: Pick<NightlySite, 'messages'>) {
+  const message = site.messages.at(-1) ?? assert.fail('nothing was sent');
+  const { title, message: body } = buildPush('ntfy', message);
+  const hideRun = (text: string): string => text.replaceAll(/\d{8}-\d{4}-\w{4}/g, 'RUN');
+  return { message, push: hideRun(`${title}\n${body}`), mail: hideRun(buildEmail({ to: ['root'] }, message, '<p>').text) };
+}
+
+function assertWordsAtMost(limit: number, text: string): void {
+  assert.ok(text.trim().split(/\s+/).length <= limit, text);
+}
+
+function buildDoomedContainer(name: string, more: Partial<GuestSpec> = {}): GuestSpec {
+  return buildContainer(name, { pending: [{ ...securityFix, name }] }, more);
+}
+
+/** An update breaks the guest that has its name. */
+async function passNight(guests: Record<number, GuestSpec>, config: string): Promise<NightlySite> {
+  const site = await NightlySite.create(guests, config);
+  site.program.world.log.listen(({ event }) => {
+    for (const [vmid, { name }] of Object.entries(guests))
+      if (event.type === 'package.changed' && event.name === name) site.setUnits(Number(vmid), [], [`${name}.service`]);
+  });
+  await site.passNights();
+  return site;
+}
+
+test('a bad night begins with what is down, and fits into a push of 60 words and a mail of 200', async () => {
+  const pending = [securityFix];
+  const site = await passNight(
+    {
+      101: buildContainer('pihole', { pending, fileSystems: { '/': { totalBytes: 5e9, freeBytes: 1e8 } } }),
+      102: buildDoomedContainer('jellyfin', { config: { mp0: '/mnt/media,mp=/srv/media' } }),
+      103: buildContainer('docker', { pending }),
+      104: buildContainer('vaultwarden', { pending: ['vaultwarden', 'libzstd1', 'libtiff6'].map((name) => ({ ...securityFix, name })) }),
+      105: buildContainer('postgres', { pending }),
+      106: buildContainer('adguard', { pending: [{ name: 'nano', from: '1', to: '2' }] }),
+      107: buildContainer('minecraft', {}, { status: 'stopped' }),
+    },
+    'guests.patch: { type:ct: { snapshot: if-possible, backup: usb, upgrade: security } }',
+  );
+  const { message, push, mail } = readLastMessage(site);
+  assertWordsAtMost(60, push);
+  assertWordsAtMost(200, mail);
+  assert.match(push, /^jellyfin is down after its update \(pve1, nightly\)\n/);
+  for (const text of [push, mail]) {
+    assert.match(text, /restore its backup from 03:0\d, run:\n {4}proxroll \w+ 102\n/);
+    assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were set aside\./);
+    assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
+    assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);
+  }
+  assert.match(mail, /\n2 guests were patched\.\n\nproxroll wrote this/);
+  assert.deepEqual(listPriorities(message), [5, 8, false, undefined]);
+});
+
+test('thirty broken guests make no longer a push, and the mail names them all', () => {
+  const names = Array.from({ length: 30 }, (_, index) => `app${index + 10}`);
+  const problems = names.map((name, index): MachineProblem => ({
+    machine: `ct ${110 + index} (${name})`,
+    vmid: 110 + index,
+    kind: 'damage',
+    summary: '',
+    steps: [],
+    sinceMs: 0,
+    run: 'tonight',
+    facts: { code: 'rejoin.deadline', evidence: `${name}.service has failed`, wayBack: { atMs: 0, snapshot: 'before' } },
+  }));
+  const plain = describeResult({ ...toRunState([began]), run: 'tonight', phase: 'finished' }, problems);
+  const { push, mail } = readLastMessage({ messages: [{ ...emptyResult, plain }] });
+  assertWordsAtMost(60, push);
+  assert.match(push, /^app10, app11 and 28 others are down after their update /);
+  assert.deepEqual(
+    names.filter((name) => !mail.includes(name)),
+    [],
+  );
+});
+
+test('a guest that works again wakes nobody, and its reminder gives the loss as a period', async () => {
+  const site = await passNight({ 104: buildDoomedContainer('wiki') }, 'guests.patch: { wiki: { snapshot: true } }');
+  const result = readLastMessage(site);
+  assert.match(result.push, /^wiki was rolled back and works \(/);
+  assert.deepEqual([result.message.severity, ...listPriorities(result.message)], ['error', 2, 2, true, 4096]);
+  await site.program.clock.pass(7 * 86_400_000);
+  await site.program.calls(['updates', '--refresh']);
+  const reminder = readLastMessage(site);
+  assert.match(reminder.push, /^wiki was rolled back and works \(reminder after 7 days\)[^]* from 03:00 to 03:0\d on 2 Mar were /);
+  assert.deepEqual(listPriorities(reminder.message), [3, 5, true, 4096]);
+});
