@@ -7,10 +7,12 @@ export function captureSystemState(inside: SimNode): () => void {
   const { services, enabledServices, createdContainers, containers, crashingContainers, runningKernel } = inside;
   const lists = { failedUnits: [...inside.failedUnits], rebootRequired: [...inside.rebootRequired], kernels: [...inside.kernels] };
   const { pending, unseen, interrupted, copiedAudit } = apt;
-  const maps = [apt.installed, apt.states, apt.installedAtMs, apt.keptConffiles, inside.files].map((map: Map<string, unknown>) => ({
-    map,
-    entries: [...map],
-  }));
+  const maps = [apt.installed, apt.states, apt.installedAtMs, apt.upgradeLog, apt.keptConffiles, inside.files].map(
+    (map: Map<string, unknown>) => ({
+      map,
+      entries: [...map],
+    }),
+  );
   return () => {
     Object.assign(inside, { services, enabledServices, createdContainers, containers, crashingContainers, runningKernel, ...lists });
     Object.assign(apt, { pending, unseen, interrupted, copiedAudit });

@@ -247,6 +247,7 @@ export function installPackageExternally(apt: SimAptState, name: string): void {
 export function applyPackageInstall(world: SimCluster, node: SimNode, pending: SimPendingPackage): void {
   const { apt } = node;
   apt.markInstalled(pending);
+  if (pending.from !== undefined) apt.upgradeLog.set(`${pending.name}=${pending.to}`, { ...pending, atMs: world.timers.now() });
   apt.installedAtMs.set(pending.name, world.timers.now());
   apt.clockOffsetsAtInstallMs.set(pending.name, node.clockOffsetMs);
   if (pending.name === 'pve-qemu-kvm') node.qemuSinceMs = world.timers.now();

@@ -64,10 +64,13 @@ function omitDuplicateFixes(fixes: readonly CveFix[]): readonly CveFix[] {
   return fixes.filter((fix, index) => keys.indexOf(getFixKey(fix)) === index);
 }
 
-/** Tracks the installed fixes that only the inventory knows, as is the case with those that release 0.4.0 recorded. */
-export function trackInstalledCveFixes({ title, cveFixes }: InventoryRow, store: Ports['store']): Promise<void> {
+/** Tracks the fixes that only the inventory knows: those that were kept back, those of a renamed guest, and those that 0.4.0 recorded. */
+export function trackInventoryFixes(title: string, { cveFixes, fixHistory, reading }: InventoryRow, store: Ports['store']): Promise<void> {
   const binaries = cveFixes.flatMap((fix) => (fix.state === 'installed' && fix.isKernel !== true ? (fix.binaries ?? []) : []));
-  return trackSecurityFixes(store, title, binaries);
+  return trackSecurityFixes(store, title, [
+    ...binaries,
+    ...(reading === undefined || reading.marksNoFixes === true ? [] : (fixHistory?.open ?? [])),
+  ]);
 }
 
 /**

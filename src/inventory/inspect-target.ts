@@ -45,13 +45,13 @@ import { findRestartBlocker } from '../stages/os-patching/plan/plan-machine.ts';
 import { isProxmoxVeRepository } from '../model/packages/repository-origin.ts';
 import { findPresentCeph } from '../stages/pve/discovery/nodes/node-selectors.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
-import { readUnusedSecurityFixes, trackPendingUpdates } from '../engine/cves/unused-fixes.ts';
+import { readUnusedSecurityFixes, trackNewFixes, trackPendingUpdates, trackSecurityFixes } from '../engine/cves/unused-fixes.ts';
 import { formatManualRestartAdvice, formatNodeRebootCommand, listRestartReasons } from '../model/restart-facts/restart-need.ts';
 import { listCurrentRebootReasons } from '../stages/pve/plan/reboot/reboot-reasons.ts';
 import { addSkipReason, type InventoryTarget } from './targets.ts';
 import { markChangesNamingCves } from '../model/cves/security-selection.ts';
 import { getPackageChangeKey, indexByPackageChange } from '../model/cves/source-updates.ts';
-import { addCveFixesToRow, readMachineCves, trackInstalledCveFixes, type MachineCves } from './cves.ts';
+import { addCveFixesToRow, readMachineCves, trackInventoryFixes, type MachineCves } from './cves.ts';
 import { findOutdatedKernelPin } from '../model/kernels/kernel-pin.ts';
 import { getRejectionScope, listRejectedVersionsInUse, listRejectionsFor } from '../model/rejected-versions/rejection.ts';
 import { updateWithheldVersions } from '../model/packages/withheld.ts';
@@ -62,6 +62,9 @@ import { packageManagerDrivers, findDriverForSystem } from '../stages/os-patchin
 import type { RichText } from '../model/text/rich-text.ts';
 import { withRestartRisks } from '../stages/os-patching/restart-need/restart-risks.ts';
 import { findRestartObstacle } from '../model/restart-facts/restart-risks.ts';
+import { ociContainerSkipReason } from '../stages/os-patching/machine/command-only.ts';
+import { noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { recordFixes } from './record-fixes.ts';
 
 export interface InspectionContext {
   readonly runtime: Runtime;
@@ -89,7 +92,7 @@ export interface InspectedTarget {
  */
 export async function inspectTarget(target: InventoryTarget, context: InspectionContext): Promise<InspectedTarget> {
   if (target.kind === 'listed-only') return { row: target.row };
-  if (context.previous !== undefined) await trackInstalledCveFixes(context.previous, context.runtime.ports.store);
+  if (context.previous !== undefined) await trackInventoryFixes(target.row.title, context.previous, context.runtime.ports.store);
   return target.kind === 'node' ? { row: await inspectNode(target, context) } : inspectGuestOrMachine(target, context);
 }
 
@@ -131,6 +134,8 @@ async function inspectNode(
   const awaitsNextReboot = systemReasons.length === 0 && !rebootsNodeForFixes(runtime.config, node.name);
   const manualReboot =
     findRebootRemedy(node.name, cluster, runtime.config) ?? (awaitsNextReboot ? formatNodeRebootCommand(node.name) : undefined);
+  const hidden = await readHiddenFixes(hostShell, 'apt', pending.value, fetchLists);
+  await trackSecurityFixes(runtime.ports.store, host.name, valueOrDefault(hidden, noHiddenFixes).installed);
   const reasons = listRestartReasons(
     systemReasons,
     await readUnusedSecurityFixes(hostShell, runtime.ports.store, trackPendingUpdates(pending.value.changes)),
@@ -156,12 +161,24 @@ async function inspectNode(
   // apt no longer lists an update as pending once it has been unpacked, even if its installation was never completed.
   const audit = valueOrDefault(facts.dpkgAudit, '').trim();
   const readError = audit === '' ? undefined : `some packages are only partly installed: ${formatDpkgAudit(audit)}`;
-  return addCveFixesToRow({ ...row, reading, ...omitUndefined({ readError }) }, fixes);
+  const runningKernel = valueOrDefault(kernel, undefined)?.running;
+  const sources = {
+    hostShell,
+    driver: packageManagerDrivers.apt,
+    hidden,
+    changelogs,
+    previous,
+    fetchLists,
+    isContainer: false,
+    runningKernel,
+  };
+  return addCveFixesToRow(await recordFixes({ ...row, reading, ...omitUndefined({ readError }) }, sources, runtime.ports.store), fixes);
 }
 
 async function inspectGuestOrMachine(
   target: Extract<InventoryTarget, { kind: 'machine' }>,
   context: InspectionContext,
+  done: { readonly listRefresh?: true; readonly hidden?: QueryResult<HiddenFixes> } = {},
 ): Promise<InspectedTarget> {
   const { runtime, cluster, fetchLists, fetchChangelogs, previous } = context;
   const { host } = target;
@@ -173,13 +190,19 @@ async function inspectGuestOrMachine(
   const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
   // The machine has to be inspected before its package lists are refreshed, because only the inspection shows whether proxroll may use its
   // package manager. It is inspected again after the refresh.
-  if (fetchLists && observed !== undefined) {
+  if (fetchLists && done.listRefresh !== true && observed !== undefined) {
     const refreshed = await refreshLists(target.row, hostShell, driver.refreshArgv, runtime, {
       records: context.history.records,
       cluster,
     });
-    return inspectGuestOrMachine({ ...target, row: refreshed }, { ...context, fetchLists: false });
+    return inspectGuestOrMachine({ ...target, row: refreshed }, context, { listRefresh: true });
   }
+  const hidden =
+    done.hidden ??
+    (observed === undefined ? knownValue(noHiddenFixes) : await readHiddenFixes(hostShell, driver.name, observed.available, fetchLists));
+  // A fix that somebody else has installed may need a restart, which the inspection did not know.
+  if (done.hidden === undefined && hidden.known && (await trackNewFixes(runtime.ports.store, host.name, hidden.value.installed)))
+    return inspectGuestOrMachine(target, context, { ...done, hidden });
 
   const scheduleSkip =
     observed !== undefined && driver.securityMarks === 'none'
@@ -190,7 +213,7 @@ async function inspectGuestOrMachine(
       ? inspection.reason
       : (scheduleSkip ?? (await findPlanningObstacle(machine, inspection, cluster, runtime)));
   const release = system && (await readRelease(machine, system.name, hostShell, context.distroInfo, runtime.ports.clock.now()));
-  const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }) };
+  const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }), ...describeExpectedSkip(inspection) };
   const patchStatus = buildPatchStatus(machine, inspection, row);
   const nowMs = runtime.ports.clock.now();
   if (inspection.kind === 'patchable' && inspection.commandOnly !== undefined)
@@ -225,7 +248,17 @@ async function inspectGuestOrMachine(
       : describeManualRestart(observed.restart, adviseRestart(machine))),
     ...omitUndefined({ rejectedVersions: rejected.value }),
   };
-  return { patchStatus, row: addCveFixesToRow({ ...row, reading }, fixes, machine.guest?.kind === 'lxc') };
+  const isContainer = machine.guest?.kind === 'lxc';
+  const sources = { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer };
+  return { patchStatus, row: addCveFixesToRow(await recordFixes({ ...row, reading }, sources, runtime.ports.store), fixes, isContainer) };
+}
+
+function describeExpectedSkip(inspection: MachineInspection): Pick<InventoryRow, 'hold' | 'exclusion'> {
+  if (inspection.kind !== 'skipped') return {};
+  const { hold, reason, system } = inspection;
+  if (hold !== undefined) return { hold };
+  const lacksDriver = system === undefined || findDriverForSystem(system) === undefined;
+  return reason === ociContainerSkipReason || (reason.isExpected === true && lacksDriver) ? { exclusion: 'unsupported' } : {};
 }
 
 function describeManualRestart(reasons: QueryResult<readonly string[]>, advice: RichText): Pick<UpdateReading, 'manualRestartAdvice'> {

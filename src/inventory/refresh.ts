@@ -17,7 +17,7 @@ import { runOrReturnSkipReason } from '../engine/errors/failures.ts';
 import { getClusterName, type ClusterState } from '../model/cluster/cluster-state.ts';
 import type { SupportEndDates } from '../model/inventory/end-of-support.ts';
 import { getInventoryRowId, type Inventory, type InventoryRow, type PackageListRefreshAttempt } from '../model/inventory/inventory.ts';
-import { addTodayToHistory, continuesInventoryRow, mergeInventoryRow } from '../model/inventory/merge.ts';
+import { addTodayToHistory, addUnreadableTime, findContinuedRow, mergeInventoryRow } from '../model/inventory/merge.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { hasStepRole } from '../model/plan/step.ts';
@@ -74,7 +74,7 @@ export async function collectInventory(
 
   const buildRow = async (target: InventoryTarget): Promise<InspectedTarget> => {
     const stored = previousRows.get(getInventoryRowId(target.row));
-    const previousRow = continuesInventoryRow(target.row, stored) ? stored : undefined;
+    const previousRow = findContinuedRow(target.row, stored);
     const { kind, title } = target.row;
     const dates = kind === 'node' ? history.nodes[title] : findMachineRecord(context.history.records, title)?.patchDates;
     const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
@@ -89,7 +89,8 @@ export async function collectInventory(
         inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
       );
       const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
-      return { ...inspected, row: addDrainToRow(mergeInventoryRow({ ...inspected.row, checkedAtMs }, previousRow), drain) };
+      const merged = mergeInventoryRow({ ...inspected.row, checkedAtMs }, previousRow);
+      return { ...inspected, row: addDrainToRow(addUnreadableTime(merged, previousRow, clock.now()), drain) };
     } finally {
       release();
     }
@@ -105,7 +106,9 @@ export async function collectInventory(
   const schedules = listUpgradingSchedules(runtime.config, cluster);
   const addSchedules = (row: InventoryRow): InventoryRow => {
     if (schedules === undefined || !row.enrolled) return row;
-    const suitable = schedules.filter(({ isSecurityOnly }) => !isSecurityOnly || row.reading?.isCommandOnly !== true);
+    const suitable = schedules.filter(
+      ({ isSecurityOnly }) => !isSecurityOnly || (row.reading?.isCommandOnly ?? row.reading?.marksNoFixes) !== true,
+    );
     const including = suitable.filter(({ nodes, includesMachine }) =>
       row.kind === 'node' ? nodes.includes(row.name) : includesMachine(getInventoryRowStage(row, runtime), row.title),
     );

@@ -19,6 +19,11 @@ import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';
 import { cmd, rich } from '../model/text/rich-text.ts';
 import { formatSkipReason } from '../model/plan/skip-causes.ts';
+import { isNodeExcluded } from '../config/node-settings.ts';
+import { resolveGuestSetting } from '../model/guest-selectors/selected-setting.ts';
+import { summarizeActiveHold } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { getGuestFingerprint } from '../model/records/guest-fingerprint.ts';
+import { isOciContainer } from '../stages/os-patching/machine/command-only.ts';
 
 /** A machine that belongs in the inventory. `row` holds what is known about it without contacting it. */
 export type InventoryTarget = { readonly row: InventoryRow } & (
@@ -47,13 +52,25 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   const toGuestTarget = (guest: GuestFacts): InventoryTarget => {
     const { name, node, vmid } = guest;
     const title = formatGuestTitle(guest);
-    const row: InventoryRow = { kind: 'guest', name, title, node, vmid, enrolled: true, cveFixes: [] };
+    const row: InventoryRow = {
+      kind: 'guest',
+      name,
+      title,
+      node,
+      vmid,
+      fingerprint: getGuestFingerprint(guest),
+      enrolled: true,
+      cveFixes: [],
+      ...(getNotRunningSkipReason(guest)?.isExpected === true ? { isStopped: true } : {}),
+      ...describeNodeHold(node, cluster),
+    };
     const machine = selected.get(title);
     if (machine !== undefined) return toTarget(row, machine);
     const reason = skipped.get(title);
-    if (reason === undefined) return listWithoutContact({ ...row, enrolled: false }, notEnrolledReason);
+    if (reason === undefined)
+      return listWithoutContact({ ...row, enrolled: false, exclusion: explainUnselected(guest, config) }, notEnrolledReason);
     if (decideGuestSelection(config, guest).kind === 'forbidden' && findMachineConfigByVmid(config, vmid) === undefined)
-      return listWithoutContact({ ...row, enrolled: false }, reason);
+      return listWithoutContact({ ...row, enrolled: false, exclusion: 'excluded' }, reason);
     // A guest that a run skips only for now, for example for lack of a backup, is still inspected.
     const mayEnter = isGuestEnrolled(guest, config) && getNotRunningSkipReason(guest) === undefined;
     return mayEnter ? toTarget(addSkipReason(row, reason), guestToMachine(guest, config)) : listWithoutContact(row, reason);
@@ -64,7 +81,16 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   return [
     ...cluster.nodes.map((node): InventoryTarget => {
       const { name } = node;
-      const row: InventoryRow = { kind: 'node', name, title: name, node: name, enrolled: true, cveFixes: [] };
+      const row: InventoryRow = {
+        kind: 'node',
+        name,
+        title: name,
+        node: name,
+        enrolled: true,
+        cveFixes: [],
+        ...(isNodeExcluded(config, name) ? { exclusion: 'excluded' } : {}),
+        ...describeNodeHold(name, cluster),
+      };
       const skipReason = findNodeSkipReason(node, config, []) ?? findPinnedGuestsSkipReason(name, cluster, config);
       return { kind: 'node', node, host: hosts.get(name), row: addSkipReason(row, skipReason) };
     }),
@@ -73,6 +99,18 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
     // These are configuration entries that match no machine. They are listed so that the mistake is visible.
     ...[...skipped].flatMap(([subject, reason]) => (guestTitles.has(subject) ? [] : listWithoutContact(buildMachineRow(subject), reason))),
   ];
+}
+
+function explainUnselected(guest: GuestFacts, config: Config): NonNullable<InventoryRow['exclusion']> {
+  if (resolveGuestSetting(config.guests.patch, guest, () => true).kind !== 'unset') return 'excluded';
+  return (guest.config.known && guest.config.value.isWindows === true) || isOciContainer({ guest }) ? 'unsupported' : 'not-enrolled';
+}
+
+function describeNodeHold(node: string, { nodes, takenAtMs }: ClusterState): Pick<InventoryRow, 'hold'> {
+  const host = nodes.find(({ name }) => name === node)?.host;
+  const file = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
+  const hold = file === 'none' ? undefined : summarizeActiveHold([file], takenAtMs);
+  return hold === undefined ? {} : { hold: { ...hold, node } };
 }
 
 const notEnrolledReason: SkipReason = {

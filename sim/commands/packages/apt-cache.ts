@@ -9,7 +9,8 @@ function printOfferedVersions(process: SimProcess): number {
   for (const wanted of process.argv.slice(2))
     for (const item of [...node.apt.pending, ...node.apt.otherVersions]) {
       if (item.name !== wanted && (item.kernel === undefined || item.source !== wanted)) continue;
-      const { uri = 'http://mirror.example.org/', suite = node.codename, component = 'main' } = findRepositoryOf(item, node) ?? {};
+      const usualSuite = /-security/i.test(item.origin) ? `${node.codename}-security` : node.codename;
+      const { uri = 'http://mirror.example.org/', suite = usualSuite, component = 'main' } = findRepositoryOf(item, node) ?? {};
       process.out(`${wanted} | ${item.to.padStart(10)} | ${uri.replace(/\/$/, '')} ${suite}/${component} amd64 Packages`);
     }
   return 0;

@@ -1,4 +1,4 @@
-/** Simulates proxroll's script that prints the changelog of a pending package. The simulated repositories have no changelog server. */
+/** Simulates proxroll's scripts that read changelogs. The simulated repositories have no changelog server. */
 import { changelogScriptExitCodes } from '../../../src/clients/apt/changelog.ts';
 import { maxChangelogBytes } from '../../../src/model/cves/changelog.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -23,6 +23,17 @@ export function printChangelog(process: SimProcess): number {
   else {
     const lines = changelog === 'unreachable' || changelog.length === 0 ? ['  * Fix a bug.'] : changelog.map((id) => `  * Fix ${id}.`);
     process.write(`${header}${lines.join('\n')}\n\n -- Maintainer <maintainer@example.org>  Sun, 01 Feb 2026 12:00:00 +0000\n`);
+  }
+  return 0;
+}
+
+export function printPastUpgrades(process: SimProcess): number {
+  const { node, world, argv } = process;
+  const sinceMs = Math.min(world.timers.now() - 26 * 3_600_000, argv.at(-1) === 'boot' ? node.bootedAtMs : Infinity);
+  for (const { name, from, to, origin, changelog, atMs } of node.apt.upgradeLog.values()) {
+    const isFix = /-security/i.test(origin) || (typeof changelog !== 'string' && changelog.length > 0);
+    if (atMs >= sinceMs)
+      process.out(`${name.replace(/:.*/, '')} ${from} ${to}${changelog === 'missing' ? '' : ` ${to}${isFix ? '!' : ''}`}`);
   }
   return 0;
 }

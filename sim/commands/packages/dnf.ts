@@ -7,6 +7,7 @@ import type { SimProcess } from '../../hosts/process.ts';
 export function simulateDnf(process: SimProcess): number | Promise<number> {
   const { argv, world } = process;
   if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
+  if (argv.includes('updateinfo')) return printAdvisories(process);
   if (!argv.includes('upgrade')) return process.fail(2, `Unknown argument "${argv.at(-1) ?? ''}" for command "dnf5".`);
   process.err('Updating and loading repositories:', 'Repositories loaded.');
   const { incoming, skipped, problem } = solveUpgrade(process);
@@ -15,6 +16,14 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
   printTable(process, incoming, skipped);
   if (incoming.length > 0) return process.fail(1, 'Operation aborted by the user.');
   process.out('Nothing to do.');
+  return 0;
+}
+
+function printAdvisories(process: SimProcess): number {
+  const { pending, upgradeLog } = process.node.apt;
+  for (const { name, to, origin } of [...upgradeLog.values(), ...pending])
+    if (/security/i.test(origin))
+      process.out(`FEDORA-2026-0123456789 security Important ${name}-${withEpoch(to).replace(/^0:/, '')}.x86_64 2026-02-01 12:00:00`);
   return 0;
 }
 

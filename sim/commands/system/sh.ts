@@ -25,7 +25,7 @@ import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
 import { loadedFilesScript, serviceFilesScript } from '../../../src/clients/linux/loaded-code.ts';
 import { printLoadedFiles, printServiceFiles } from './loaded-code.ts';
-import { printChangelog } from '../packages/changelog.ts';
+import { printChangelog, printPastUpgrades } from '../packages/changelog.ts';
 import { aptTrialScript } from '../../../src/stages/pve/clients/release-upgrade/apt-trial.ts';
 import { releaseSurveyScript } from '../../../src/stages/guests/clients/release-survey.ts';
 import { printReleaseSurvey, simulateAptTrial } from '../packages/release-upgrade.ts';
@@ -42,6 +42,7 @@ import { deviceRolesScript } from '../../../src/stages/pve/clients/boot/kernel-d
 import { printDeviceRoles } from './dmesg.ts';
 import { printUnlockedItems } from '../storage/unlocked.ts';
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
+import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -63,6 +64,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === deviceRolesScript) return printDeviceRoles(process);
   if (flag === '-c' && script === unlockedItemsScript) return printUnlockedItems(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
+  if (flag === '-c' && script === pastUpgradesScript) return printPastUpgrades(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);

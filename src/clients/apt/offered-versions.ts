@@ -1,6 +1,8 @@
 /** Lists the versions that apt can install. Source: seen with apt 2.6 and 3.0. */
 import { assertNotCliOption, commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query, type CommandOutputOrigin } from '../core/query.ts';
+import type { SecurityFix } from '../../model/cves/security-fixes.ts';
+import { stripArchitecture } from '../../model/packages/package-set.ts';
 
 /** Lists the versions of a package in the repositories, whatever the pins say. A version that is only installed is not among them. */
 export function offeredVersionsQuery(name: string): Query<readonly string[]> {
@@ -12,6 +14,19 @@ export function offeredVersionsQuery(name: string): Query<readonly string[]> {
     });
     return [...new Set(versions)];
   });
+}
+
+/** Lists the versions of these packages that a security repository offers, whatever the holds and pins say. */
+export function securityOffersQuery(names: readonly string[]): Query<readonly SecurityFix[]> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-cache', 'madison', ...names.map(assertNotCliOption)),
+    (text, source) =>
+      nonEmptyLines(text)
+        .flatMap((line) => parseOfferedVersion(line, source) ?? [])
+        // Only the suite counts, because Ubuntu's security server has the other suites too.
+        .filter(({ origin }) => /^\S+ [a-z]+(-security|\/updates|-(apps|infra)-security)\//.test(origin))
+        .map(({ name, version }) => ({ name: stripArchitecture(name), version })),
+  );
 }
 
 /** Parses a line of `apt-cache madison`. Returns `undefined` for a source package. */

@@ -15,3 +15,8 @@ const outagePatterns: readonly RegExp[] = [
 export function isRepositoryOutage(log: string): boolean {
   return outagePatterns.some((pattern) => pattern.test(log));
 }
+
+/** Returns true if a server no longer has a repository, or no longer renews its signature. */
+export function isRepositoryGone(log: string): boolean {
+  return /\b404 +Not Found|(?:Status code:|HTTP) 404\b|(?:not have|no longer has) a Release file|Release is expired/.test(log);
+}

@@ -77,6 +77,18 @@ export async function trackSecurityFixes(store: StateStore, machine: string, fou
   if (stored !== 'damaged') await writeTrackedFixes(store, machine, stored, addSecurityFixes(stored, found));
 }
 
+export async function listTrackedFixes(store: StateStore, machine: string): Promise<readonly SecurityFix[]> {
+  const stored = await readTrackedFixes(store, machine);
+  return stored === 'damaged' ? [] : stored;
+}
+
+/** Tracks these fixes, and returns true if one of them was new. */
+export async function trackNewFixes(store: StateStore, machine: string, found: readonly SecurityFix[]): Promise<boolean> {
+  const before = await listTrackedFixes(store, machine);
+  await trackSecurityFixes(store, machine, found);
+  return addSecurityFixes(before, found).length > before.length;
+}
+
 export function getTrackedFixesPath(machine: string): string {
   return `security-fixes/${getMachineFileName(machine)}`;
 }

@@ -8,7 +8,10 @@ import {
   maxInventoryHistoryDays,
   updateClasses,
   type CveFix,
+  type FixHistory,
+  type FixVersion,
   type Inventory,
+  type SeenFix,
   type PendingUpdate,
 } from '../../model/inventory/inventory.ts';
 import type { WithholdingCause } from '../../model/packages/package-set.ts';
@@ -16,6 +19,7 @@ import { withholdingTexts } from '../../model/rejected-versions/rejection-text.t
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { maxReasonLength, toSingleLine, toSingleLineText } from '../../model/text/untrusted-text.ts';
 import { addCommandRanges, richTextSchema } from '../../model/text/command-ranges.ts';
+import { guestFingerprintSchema } from '../../model/records/guest-fingerprint.ts';
 
 /** Much of the text comes from guests, so it is sanitized before it can reach a terminal. */
 const text = z.string().transform((value) => toSingleLine(value, maxReasonLength));
@@ -58,13 +62,29 @@ const cveFixSchema = z.object({
   isKernel: z.literal(true).exactOptional(),
 });
 
+/** Consecutive fixes with the same dates, as `[dates, indexes]`. */
+const datedFixes = <T extends z.ZodRawShape>(dates: T) => z.array(z.tuple([z.object({ firstSeenAtMs: timeMs, ...dates }), indexes]));
+
+const fixHistorySchema = z.object({
+  sinceMs: timeMs,
+  open: datedFixes({ isInstalled: z.literal(true).exactOptional(), originalDateMs: timeMs.exactOptional() }),
+  used: datedFixes({ inUseAtMs: timeMs }),
+  undated: indexes.exactOptional(),
+});
+
 const rowSchema = z.object({
   kind: z.enum(['node', 'guest', 'machine']),
   name: text,
   title: text,
   node: text.exactOptional(),
   vmid: count.exactOptional(),
+  fingerprint: guestFingerprintSchema.exactOptional(),
   enrolled: z.boolean(),
+  exclusion: z.enum(['not-enrolled', 'excluded', 'unsupported']).exactOptional(),
+  hold: z.object({ path: text, node: text.exactOptional(), untilMs: timeMs.exactOptional() }).exactOptional(),
+  isStopped: z.literal(true).exactOptional(),
+  runningSinceMs: timeMs.exactOptional(),
+  unreadableSinceMs: timeMs.exactOptional(),
   release: z
     .object({ name: text, supportEndsOn: day.exactOptional(), mayHaveEndedEarlier: z.literal(true).exactOptional() })
     .exactOptional(),
@@ -75,7 +95,9 @@ const rowSchema = z.object({
       listsFetchedAtMs: queryResult(timeMs),
       updates: references,
       unnamedUpdates: count.exactOptional(),
+      marksNoFixes: z.literal(true).exactOptional(),
       keptBack: z.array(text),
+      keptBackFixes: z.array(updateSchema.pick({ name: true, from: true, to: true })).exactOptional(),
       heldPackages: z.array(text),
       restartReasons: queryResult(z.array(text)),
       manualRestartAdvice: advice.exactOptional(),
@@ -114,11 +136,12 @@ const fileSchema = z.object({
   cveLists: z.array(cveIds),
   updates: z.array(updateSchema),
   cveFixes: z.array(cveFixSchema),
-  rows: z.array(rowSchema),
+  fixVersions: z.array(z.object({ name: text, version: text })).default([]),
+  rows: z.array(rowSchema.extend({ fixHistory: fixHistorySchema.exactOptional() })),
 });
 
 /** Release 0.4.0 kept the times and CVE ids in the tables. */
-const version1Schema = fileSchema.omit({ cveLists: true }).extend({
+const version1Schema = fileSchema.omit({ cveLists: true, fixVersions: true }).extend({
   version: z.literal(1),
   updates: z.array(updateSchema.extend({ firstSeenAtMs: timeMs, cves: queryResult(cveIds).exactOptional() })),
   cveFixes: z.array(cveFixSchema.extend({ sinceMs: timeMs, cves: cveIds })),
@@ -143,7 +166,7 @@ export function serializeInventory(inventory: Inventory): string {
 }
 
 function encodeInventory({ refreshedAtMs, rows, ...rest }: Inventory): object {
-  const [cveLists, updates, cveFixes] = [new Table(), new Table(), new Table()];
+  const [cveLists, updates, cveFixes, fixVersions] = [new Table(), new Table(), new Table(), new Table()];
   // The packages of one source share one list, which can have thousands of ids.
   const seenLists = new Map<readonly string[], number>();
   const addCveList = (ids: readonly string[]): number => {
@@ -158,9 +181,22 @@ function encodeInventory({ refreshedAtMs, rows, ...rest }: Inventory): object {
     ...row,
     reading: reading && { ...reading, updates: groupByTime(reading.updates.map(addUpdate)) },
     cveFixes: groupByTime(row.cveFixes.map(addFix)),
+    fixHistory: row.fixHistory && encodeFixHistory(row.fixHistory, fixVersions),
   }));
-  const tables = { cveLists: cveLists.entries, updates: updates.entries, cveFixes: cveFixes.entries };
+  const tables = { cveLists: cveLists.entries, updates: updates.entries, cveFixes: cveFixes.entries, fixVersions: fixVersions.entries };
   return { version: 2, refreshedAtMs, ...rest, ...tables, rows: encodedRows };
+}
+
+function encodeFixHistory({ sinceMs, open, used, undated }: FixHistory, table: Table): object {
+  const encode = (fixes: readonly SeenFix[]) => {
+    const groups: [dates: object, positions: number[]][] = [];
+    for (const { name, version, ...dates } of fixes) {
+      if (JSON.stringify(groups.at(-1)?.[0]) !== JSON.stringify(dates)) groups.push([dates, []]);
+      groups.at(-1)?.[1].push(table.add({ name, version }));
+    }
+    return groups;
+  };
+  return { sinceMs, open: encode(open), used: encode(used), undated: undated?.map((fix) => table.add(fix)) };
 }
 
 class Table {
@@ -206,7 +242,18 @@ function getEntry<T>(table: readonly T[], position: number): T {
   return entry;
 }
 
-function resolveVersion2({ version: _, cveLists, updates, cveFixes, rows, ...rest }: z.infer<typeof fileSchema>): Inventory {
+function resolveFixHistory({ sinceMs, open, used, undated }: z.infer<typeof fixHistorySchema>, table: readonly FixVersion[]): FixHistory {
+  const resolve = <Dates>(groups: readonly (readonly [Dates, readonly number[]])[]) =>
+    groups.flatMap(([dates, positions]) => positions.map((position) => ({ ...getEntry(table, position), ...dates })));
+  return {
+    sinceMs,
+    open: resolve(open),
+    used: resolve(used),
+    ...(undated && { undated: undated.map((position) => getEntry(table, position)) }),
+  };
+}
+
+function resolveVersion2({ version: _, cveLists, fixVersions, updates, cveFixes, rows, ...rest }: z.infer<typeof fileSchema>): Inventory {
   const sharedUpdates = updates.map(({ cves, ...update }) => ({
     ...update,
     ...(cves === undefined ? {} : { cves: cves.known ? knownValue(getEntry(cveLists, cves.value)) : cves }),
@@ -216,8 +263,9 @@ function resolveVersion2({ version: _, cveLists, updates, cveFixes, rows, ...res
     groups.flatMap(([firstSeenAtMs, positions]) => positions.map((position) => ({ firstSeenAtMs, ...getEntry(sharedUpdates, position) })));
   return {
     ...rest,
-    rows: rows.map(({ reading, ...row }) => ({
+    rows: rows.map(({ reading, fixHistory, ...row }) => ({
       ...row,
+      ...(fixHistory === undefined ? {} : { fixHistory: resolveFixHistory(fixHistory, fixVersions) }),
       ...(reading === undefined ? {} : { reading: { ...reading, updates: resolveUpdates(reading.updates) } }),
       cveFixes: row.cveFixes.flatMap(([sinceMs, positions]) =>
         positions.map((position) => ({ sinceMs, ...getEntry(sharedFixes, position) })),

@@ -8,6 +8,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { mapQueryResult, unknownValue } from '../../model/query-result.ts';
 import { formatBytes, mib, pluralize } from '../../model/text/format.ts';
 import { decodeInventory, serializeInventory } from './inventory-format.ts';
+import { limitFixHistory } from '../../model/inventory/fix-history.ts';
 
 export interface InventoryLimits {
   readonly fileBytes: number;
@@ -77,7 +78,11 @@ function shortenRow(original: InventoryRow, fits: (measured: MeasuredRow) => boo
   const readError = original.readError === undefined ? note : `${original.readError}; ${note}`;
   for (const length of shortenedListLengths) {
     const { reading, cveFixes } = original;
-    const lists = { ...omitUndefined({ reading: reading && shortenReading(reading, length) }), cveFixes: shortenFixes(cveFixes, length) };
+    const fixHistory = original.fixHistory && limitFixHistory(original.fixHistory, length);
+    const lists = {
+      ...omitUndefined({ reading: reading && shortenReading(reading, length), fixHistory }),
+      cveFixes: shortenFixes(cveFixes, length),
+    };
     const measured = measureRow({ ...original, ...lists, readError });
     if (fits(measured)) return { ...measured, original };
   }
@@ -102,7 +107,10 @@ function shortenReading(reading: UpdateReading, length: number): UpdateReading {
     keptBack: keptBack.slice(0, length),
     heldPackages: heldPackages.slice(0, length),
     restartReasons: mapQueryResult(restartReasons, (reasons) => reasons.slice(0, length)),
-    ...omitUndefined({ rejectedVersions: rejectedVersions?.slice(0, length) }),
+    ...omitUndefined({
+      rejectedVersions: rejectedVersions?.slice(0, length),
+      keptBackFixes: reading.keptBackFixes?.filter(({ name }) => keptBack.slice(0, length).includes(name)),
+    }),
   };
 }
 

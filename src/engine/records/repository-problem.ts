@@ -8,6 +8,8 @@ import { withholdingTexts } from '../../model/rejected-versions/rejection-text.t
 import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { isRepositoryGone } from '../../clients/apt/outages.ts';
+import { describeEndedRelease } from '../inventory/ended-release.ts';
 
 export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed' | 'areOthersRefreshed'> {
   readonly cause: string;
@@ -28,7 +30,8 @@ export async function recordBrokenRepositories(
   cluster: ClusterState,
 ): Promise<boolean> {
   if (failure === undefined && known?.brokenRepositories === undefined) return true;
-  const faults = describeFaults(failure, known, ports.clock.now());
+  const ended = failure !== undefined && isRepositoryGone(failure.cause) ? await describeEndedRelease(title, ports) : undefined;
+  const faults = describeFaults(failure, known, ended, ports.clock.now());
   const apply = (record: MachineRecord): MachineRecord => ({ ...record, brokenRepositories: failure?.names, ...faults });
   const update = (records: readonly MachineRecord[]): readonly MachineRecord[] => {
     const own = findMachineRecord(records, title);
@@ -41,6 +44,7 @@ export async function recordBrokenRepositories(
 function describeFaults(
   failure: RepositoryFailure | undefined,
   known: MachineRecord | undefined,
+  endOfSupport: string | undefined,
   nowMs: number,
 ): Pick<MachineRecord, 'outage' | 'repositoryFault'> {
   if (failure?.isOutage === true && !failure.areOthersRefreshed) {
@@ -48,8 +52,8 @@ function describeFaults(
     return { outage: { cause: `it reaches no repository (${failure.cause})`, advice, sinceMs: known?.outage?.sinceMs ?? nowMs } };
   }
   const repositoryFault = failure && {
-    cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    advice: toAdviceSteps(describeRemedy(failure)),
+    cause: `${endOfSupport === undefined ? '' : `${endOfSupport}, and `}it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
+    advice: toAdviceSteps(endOfSupport === undefined ? describeRemedy(failure) : 'upgrade it to a supported release'),
     sinceMs: known?.repositoryFault?.sinceMs ?? nowMs,
   };
   return { outage: undefined, repositoryFault };

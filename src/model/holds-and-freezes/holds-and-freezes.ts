@@ -136,6 +136,22 @@ export function findActiveHold<File extends { readonly text: string }>(files: re
   return files.find(({ text }) => isHoldActive(text, nowMs)) ?? 'none';
 }
 
+export interface ActiveHold {
+  readonly path: string;
+  /** It is missing if the hold lasts until it is removed. */
+  readonly untilMs?: number;
+}
+
+export function summarizeActiveHold(
+  files: readonly { readonly path: string; readonly text: string }[],
+  nowMs: number,
+): ActiveHold | undefined {
+  const file = findActiveHold(files, nowMs);
+  if (file === 'none') return undefined;
+  const untilMs = Math.max(...parseHoldPeriods(file.text).flatMap((period) => (includesTime(period, nowMs) ? period.untilMs : [])));
+  return { path: file.path, ...(untilMs === Infinity ? {} : { untilMs }) };
+}
+
 /** Returns the first hold file that is in force, or else the first with a period that begins later. */
 export function findCurrentOrPlannedHold<File extends { readonly text: string }>(
   files: readonly File[],

@@ -10,7 +10,8 @@ export function describeExposure(exposure: Exposure): string {
   if (exposure.kind === 'out-of-support')
     return `${exposure.release.name} gets no more security fixes, because its support ended ${formatSupportEnd(exposure.release)}`;
   const isOne = exposure.packages.length === 1;
-  return `${isOne ? 'a security fix' : 'security fixes'} for ${formatShortList(exposure.packages)} ${isOne ? 'is' : 'are'} ${describeReason(exposure)}`;
+  const fix = exposure.mayBeOrdinary === true ? 'possible security fix' : 'security fix';
+  return `${isOne ? `a ${fix}` : `${fix}es`} for ${formatShortList(exposure.packages)} ${isOne ? 'is' : 'are'} ${describeReason(exposure)}`;
 }
 
 function describeReason(reason: MissingFixReason): string {

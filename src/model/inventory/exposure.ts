@@ -3,10 +3,11 @@
  * so it also holds when nothing explains why no run has installed the fix.
  */
 import { omitUndefined } from '../omit-undefined.ts';
-import { stripArchitecture, type WithholdingCause } from '../packages/package-set.ts';
+import { isProxmoxKernelPackage, type WithholdingCause } from '../packages/package-set.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { InventoryRow, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
 import { assessInventoryRow, getSupportEndMs, hasSupportEnded, maxInventoryAgeMs } from './status.ts';
+import { getFixName, listOfferedFixes } from './offered-fixes.ts';
 
 /** Why a security fix is not in use. */
 export type MissingFixReason =
@@ -22,9 +23,9 @@ export type MissingFixReason =
   | { readonly kind: 'needs-restart'; readonly manualRestartAdvice?: RichText }
   | { readonly kind: 'kernel-pinned'; readonly kernel: string };
 
-/** `sinceMs` is never in the future, and `packages` begins with the oldest fix. */
+/** `sinceMs` is never in the future, and `packages` begins with the oldest fix. With apk, the updates `mayBeOrdinary`. */
 export type Exposure = { readonly sinceMs: number } & (
-  | (MissingFixReason & { readonly packages: readonly string[] })
+  | (MissingFixReason & { readonly packages: readonly string[]; readonly mayBeOrdinary?: true })
   | { readonly kind: 'out-of-support'; readonly release: Release }
   | { readonly kind: 'unreadable'; readonly why: string }
 );
@@ -48,7 +49,7 @@ function listEndOfSupport({ release }: InventoryRow, nowMs: number): readonly Ex
 
 /** Explains why the missing fixes of a running, enrolled machine are unknown. With `upgrade: command`, its owner has chosen that. */
 export function explainUnreadable(row: InventoryRow, nowMs: number): string | undefined {
-  if (!row.enrolled || row.isStopped === true) return undefined;
+  if (!row.enrolled || row.isStopped === true || row.exclusion === 'unsupported') return undefined;
   const { whyUnknown, isCommandOnly } = assessInventoryRow(row, nowMs);
   return isCommandOnly === true ? undefined : whyUnknown;
 }
@@ -61,13 +62,9 @@ function listUnreadable(row: InventoryRow, nowMs: number): readonly Exposure[] {
 }
 
 function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Exposure[] {
-  if (reading === undefined) return [];
-  const updates = new Map(reading.updates.map((update) => [stripArchitecture(update.name), update]));
-  const open: readonly OpenFix[] =
-    fixHistory?.open ??
-    [...updates].flatMap(([name, update]) =>
-      update.class === 'security' ? { name, version: update.to, firstSeenAtMs: update.firstSeenAtMs } : [],
-    );
+  if (reading === undefined || reading.isCommandOnly === true) return [];
+  const updates = new Map(reading.updates.map((update) => [getFixName(update.name), update]));
+  const open: readonly OpenFix[] = fixHistory?.open ?? listOfferedFixes(reading);
   const groups = new Map<string, { readonly reason: MissingFixReason; readonly sinceMs: number; readonly names: Set<string> }>();
   for (const fix of [...open].sort((a, b) => a.firstSeenAtMs - b.firstSeenAtMs)) {
     const reason = explainMissingFix(fix, updates.get(fix.name), reading);
@@ -76,15 +73,25 @@ function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Expos
     group.names.add(fix.name);
     groups.set(key, group);
   }
-  return [...groups.values()].map(({ reason, sinceMs, names }) => ({ ...reason, sinceMs, packages: [...names] }));
+  return [...groups.values()].map(({ reason, sinceMs, names }) => ({
+    ...reason,
+    sinceMs,
+    packages: [...names],
+    ...omitUndefined({ mayBeOrdinary: reading.marksNoFixes }),
+  }));
 }
 
 function explainMissingFix({ name, isInstalled }: OpenFix, update: PendingUpdate | undefined, reading: UpdateReading): MissingFixReason {
-  const { manualRestartAdvice, heldPackages, keptBack } = reading;
-  const isIn = (names: readonly string[]): boolean => names.some((other) => stripArchitecture(other) === name);
+  const { manualRestartAdvice, heldPackages, keptBack, kernelPin } = reading;
+  const isIn = (names: readonly string[]): boolean => names.some((other) => getFixName(other) === name);
+  if (isInstalled === true && kernelPin !== undefined && isProxmoxKernelPackage(name))
+    return { kind: 'kernel-pinned', kernel: kernelPin.kernel };
   if (isInstalled === true) return { kind: 'needs-restart', ...omitUndefined({ manualRestartAdvice }) };
   if (isIn(heldPackages)) return { kind: 'held' };
   if (update?.withheld !== undefined) return { kind: 'withheld', cause: update.withheld.cause };
-  if (isIn(keptBack)) return { kind: 'kept-back' };
+  // apt also keeps back what needs the same version of a held package, such as the other packages of its source.
+  const fixes = reading.keptBackFixes ?? [];
+  const version = fixes.find((fix) => getFixName(fix.name) === name)?.to;
+  if (isIn(keptBack)) return { kind: fixes.some((fix) => fix.to === version && heldPackages.includes(fix.name)) ? 'held' : 'kept-back' };
   return { kind: update?.skippedByConfig === true ? 'left-out' : 'pending' };
 }

@@ -6,6 +6,8 @@ import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { WithheldUpdate } from '../packages/package-set.ts';
 import type { RichText } from '../text/rich-text.ts';
+import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
+import type { ActiveHold } from '../holds-and-freezes/holds-and-freezes.ts';
 
 export interface Inventory {
   readonly refreshedAtMs: number;
@@ -29,6 +31,8 @@ export interface InventoryRow {
   /** The node itself, or the node that hosts the guest. */
   readonly node?: string;
   readonly vmid?: number;
+  /** It tells a renamed guest from a new one with the same VMID. */
+  readonly fingerprint?: GuestFingerprint;
   /** True for every node, and for the guests and machines that the configuration selects for patching. */
   readonly enrolled: boolean;
   /** The operating system or product that was last seen. */
@@ -61,7 +65,7 @@ export interface InventoryRow {
    */
   readonly exclusion?: 'not-enrolled' | 'excluded' | 'unsupported';
   /** The hold file that keeps runs away. `node` is set if the file is on a node, whose guests it also holds. */
-  readonly hold?: { readonly path: string; readonly node?: string; readonly untilMs?: number };
+  readonly hold?: ActiveHold & { readonly node?: string };
   /** True for a guest that is known to be stopped, paused or hibernated. */
   readonly isStopped?: true;
   /** When a refresh first found the guest running after it was last seen stopped. */
@@ -77,19 +81,25 @@ export interface FixHistory {
   readonly open: readonly OpenFix[];
   /** Oldest first. */
   readonly used: readonly UsedFix[];
+  /** Of each package, the newest fix that came into use before `sinceMs`. It keeps that fix from being taken for a new one. */
+  readonly undated?: readonly FixVersion[];
 }
 
-export interface SeenFix {
+export interface FixVersion {
   /** The binary package, without its architecture. */
   readonly name: string;
-  /** The first version that was seen to have the fix. */
   readonly version: string;
+}
+
+export interface SeenFix extends FixVersion {
   readonly firstSeenAtMs: number;
 }
 
 export interface OpenFix extends SeenFix {
   /** True if the fix is on disk, but the old code may still run. */
   readonly isInstalled?: true;
+  /** What `firstSeenAtMs` was before the clock was set back past it. */
+  readonly originalDateMs?: number;
 }
 
 export interface UsedFix extends SeenFix {
@@ -127,6 +137,8 @@ export interface UpdateReading {
   readonly readAtMs: number;
   /** True with `upgrade: command`. The machine has answered, but its updates are unknown, apart from any in `unnamedUpdates`. */
   readonly isCommandOnly?: true;
+  /** True if the package manager identifies no security fixes, so that any update may be one. */
+  readonly marksNoFixes?: true;
   /** When the machine last fetched its package lists. Old lists hide updates, however recent the reading is. */
   readonly listsFetchedAtMs: QueryResult<number>;
   /** Every available update, including those that are withheld or that the configuration leaves out. */

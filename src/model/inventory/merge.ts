@@ -13,6 +13,8 @@ import {
   type UpdateClass,
 } from './inventory.ts';
 import { assessInventory } from './status.ts';
+import { isSameGuest } from '../records/guest-fingerprint.ts';
+import { explainUnreadable } from './exposure.ts';
 
 /**
  * Classifies an update as a security fix, another update, or unclassified. Debian and Ubuntu publish security fixes in a separate
@@ -58,14 +60,35 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
       reading: reading ?? previous.reading,
       lastListRefresh: fresh.lastListRefresh ?? previous.lastListRefresh,
       lastPatchedAtMs: selectLastPatchTime(fresh, previous),
+      fingerprint: fresh.fingerprint && { ...previous.fingerprint, ...fresh.fingerprint },
+      fixHistory: (reading && fresh.fixHistory) ?? previous.fixHistory ?? fresh.fixHistory,
+      runningSinceMs: selectRunningTime(fresh, previous),
     }),
     cveFixes: reading === undefined ? previous.cveFixes : fresh.cveFixes,
   };
 }
 
-/** Returns false if the name has changed, because the VMID may now belong to another guest, or if the guest is no longer enrolled. */
-export function continuesInventoryRow(fresh: InventoryRow, previous: InventoryRow | undefined): boolean {
-  return previous?.name === fresh.name && fresh.enrolled;
+/**
+ * Returns what a new row takes over from the stored one: nothing if the VMID now belongs to another guest. A guest that is no longer
+ * enrolled keeps only the dates of its fixes, because a rename may have taken it out of the selection for a while.
+ */
+export function findContinuedRow(fresh: InventoryRow, stored: InventoryRow | undefined): InventoryRow | undefined {
+  if (stored === undefined) return undefined;
+  const isSame = fresh.fingerprint && stored.fingerprint ? isSameGuest(fresh.fingerprint, stored.fingerprint) : fresh.name === stored.name;
+  if (!isSame) return undefined;
+  return fresh.enrolled ? stored : { ...fresh, ...omitUndefined({ fixHistory: stored.fixHistory }) };
+}
+
+/** Records since when the machine's missing fixes have been unknown, if they are. */
+export function addUnreadableTime(row: InventoryRow, previous: InventoryRow | undefined, nowMs: number): InventoryRow {
+  if (explainUnreadable(row, nowMs) === undefined) return row;
+  return { ...row, unreadableSinceMs: Math.min(previous?.unreadableSinceMs ?? nowMs, nowMs) };
+}
+
+function selectRunningTime(fresh: InventoryRow, previous: InventoryRow): number | undefined {
+  if (fresh.isStopped === true) return undefined;
+  const sinceMs = previous.isStopped === true ? fresh.checkedAtMs : previous.runningSinceMs;
+  return sinceMs === undefined ? undefined : Math.min(sinceMs, fresh.checkedAtMs ?? sinceMs);
 }
 
 /** A stored time in the future comes from a wrong clock, so it must not hide a later run. */
@@ -95,7 +118,7 @@ export function mergeInventories(refreshed: Inventory, stored: Inventory, nowMs:
 
 /** Both rows may still carry a reading or a refresh of the package lists from before either check, so those are compared by their own times. */
 function mergeOverlappingRows(later: InventoryRow, earlier: InventoryRow): InventoryRow {
-  if (!continuesInventoryRow(later, earlier)) return later;
+  if (!later.enrolled || findContinuedRow(later, earlier) === undefined) return later;
   const { reading, lastListRefresh, ...rest } = later;
   const isSuperseded = (ownMs = 0, otherMs = 0) => ownMs < otherMs && ownMs < (later.checkedAtMs ?? 0);
   const current = {

@@ -10,6 +10,7 @@ import { withAptPins } from '../../clients/apt/pins.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';
 import { OutageError } from '../../engine/steps/outage-retry.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { adviseOnEndedRelease } from '../../engine/inventory/ended-release.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */
 type JobSuccessCallback<S> = (step: S, context: RunContext) => unknown;
@@ -106,7 +107,8 @@ async function checkRepeatableJob(
               : failure.kind === 'renamed'
                 ? rich`if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: ${cmd`apt-get update --allow-releaseinfo-change`}`
                 : rich`on ${node}: ${cmd`journalctl -u ${unit}`}, and fix what it reports`;
-      const reason = { headline, evidence: state.cause, advice: (retry: RichText) => rich`${next}; then: ${retry}` };
+      const upgrade = code === 'refresh.failed' ? await adviseOnEndedRelease(node, state.log, context.runtime.ports) : undefined;
+      const reason = { headline, evidence: state.cause, advice: (retry: RichText) => rich`${upgrade ?? next}; then: ${retry}` };
       throw failure.kind === 'other' && isRepositoryOutage(state.log) ? new OutageError(code, reason) : new PauseError(code, reason);
     }
     default:

@@ -21,6 +21,7 @@ import { fuseMountsQuery } from '../clients/container-mounts.ts';
 import { countPendingUpdates } from '../package-managers/count-only.ts';
 import { findDriverForSystem } from '../package-managers/index.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
+import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 
 /** @throws ShellError if the machine cannot be reached. */
 export async function inspectCommandOnlyMachine(
@@ -57,7 +58,7 @@ export async function inspectCommandOnlyMachine(
   const facts = combineQueryResults({ ...required, rebootRequiredBy: await readRebootRequests(hostShell) });
   if (!facts.known) return skip({ why: stripHostPrefix(facts.why, host) });
   const held = findHoldSkipReason(facts.value.hold, nowMs);
-  if (held !== undefined) return skip(held);
+  if (held !== undefined) return { kind: 'skipped', system, reason: held, hold: summarizeActiveHold(facts.value.hold, nowMs) };
   const { rebootRequiredBy } = facts.value;
   const restart = knownValue(listDueRestartReasons({ rebootRequiredBy, changed: [], kernels: [] }, machine.guest?.kind));
   return {

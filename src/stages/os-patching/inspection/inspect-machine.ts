@@ -90,6 +90,7 @@ import type { RunConfig } from '../../../config/run-config.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
 import { updateGuestAtRisk } from '../../../engine/state-files/guests-at-risk.ts';
+import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -228,7 +229,16 @@ async function inspectReachableMachine(
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
   if (reason !== undefined)
-    return { kind: 'skipped', system, reason, ...omitUndefined({ due: summarizePendingUpdates({ pending, restart }) }), observed };
+    return {
+      kind: 'skipped',
+      system,
+      reason,
+      ...omitUndefined({
+        due: summarizePendingUpdates({ pending, restart }),
+        hold: summarizeActiveHold(facts.value.hold, ports.clock.now()),
+      }),
+      observed,
+    };
   return {
     kind: 'patchable',
     system,

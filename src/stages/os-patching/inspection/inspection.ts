@@ -1,6 +1,6 @@
 /** The result of inspecting a guest or another machine, and the parts that every kind of inspection shares. */
 import type { OsRelease, ListeningPort } from '../../../clients/linux/os-facts.ts';
-import { findActiveHold, formatHoldSummary } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { findActiveHold, formatHoldSummary, type ActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 import type { HoldFileContents } from '../../../model/cluster/node.ts';
 import type { MachinePatchStatus } from '../../../model/metrics.ts';
 import { countSecurityUpdates, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -52,6 +52,7 @@ export type MachineInspection =
       readonly system?: OsRelease;
       readonly reason: SkipReason;
       readonly due?: PendingUpdateSummary;
+      readonly hold?: ActiveHold | undefined;
       readonly observed?: ObservedUpdates;
     };
 

@@ -31,6 +31,7 @@ import { withStepTraits } from './driver.ts';
 import { buildUpgradeRequest } from './solver-withholding.ts';
 import { readPendingNonAptPackages, type SolverPackageManager } from './solver.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { adviseOnEndedRelease } from '../../../engine/inventory/ended-release.ts';
 
 export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, refreshArgv }: SolverPackageManager): MachineStepHandler {
   return withStepTraits(
@@ -46,10 +47,11 @@ export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, re
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
         if (lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
+        const upgrade = await adviseOnEndedRelease(node, job.log, context.runtime.ports);
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
           evidence: job.cause,
-          advice: (retry) => rich`fix the package repositories on the machine; then: ${retry}`,
+          advice: (retry) => rich`${upgrade ?? 'fix the package repositories on the machine'}; then: ${retry}`,
         });
       },
       onTimeout: createPauseOnTimeoutHandler(

@@ -1,0 +1,19 @@
+/** Lists the versions that fix a security advisory. Source: seen with dnf 4.14, and advisory_list.cpp of dnf 5. */
+import { commandTimeoutsMs, readOnlyCommand } from '../../../../../clients/core/command.ts';
+import { nonEmptyLines, textQuery, type Query } from '../../../../../clients/core/query.ts';
+import type { SecurityFix } from '../../../../../model/cves/security-fixes.ts';
+import { isValidPackageChange } from '../../../../../model/text/untrusted-text.ts';
+
+const packagePattern = /^(\S{1,200})-(\d{1,9}:)?([^\s:-]{1,100}-[^\s:-]{1,100})\.[a-z]\w{1,15}$/;
+
+/** It covers older and newer versions of the installed packages, even locked ones. dnf 4 and 5 have the package in different columns. */
+export const dnfSecurityAdvisoriesQuery: Query<readonly SecurityFix[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', '-q', '--setopt=color=never', 'updateinfo', 'list', '--all', '--security'),
+  (text) =>
+    nonEmptyLines(text)
+      .flatMap((line) => line.split(/\s+/, 8))
+      .flatMap((word) => {
+        const [, name = '', epoch = '0:', version = ''] = packagePattern.exec(word) ?? [];
+        return isValidPackageChange({ name, to: version }) ? { name, version: `${epoch}${version}` } : [];
+      }),
+);

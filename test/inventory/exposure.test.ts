@@ -1,0 +1,109 @@
+/** Tests that the refresh finds the security fixes that are not in use, whatever the cause, and keeps their dates. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { SimNode } from '../../sim/hosts/node.ts';
+import { applyPackageInstall } from '../../sim/packages/apt.ts';
+import { parseScenario } from '../../sim/scenario/scenario.ts';
+import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
+import { describeExposure } from '../../src/model/inventory/exposure-text.ts';
+import { listExposures } from '../../src/model/inventory/exposure.ts';
+import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
+
+const dayMs = 86_400_000;
+const fix = { name: 'libssl3t64', from: '3.5.1-1', to: '3.5.1-2', origin: 'Debian-Security:13/stable-security' };
+const ordinary = { ...fix, origin: 'Debian:13.2/stable' };
+const withRelease = (id: string, version: string): object => ({
+  files: { '/etc/os-release': `PRETTY_NAME="${id} ${version}"\nVERSION_ID="${version}"\nID=${id}\n` },
+});
+const unused = '0 days: a security fix for libssl3t64 is installed, but not in use until a restart';
+
+function createProgram(inside: object, keys: object = {}, patch: object = { 120: 'wiki' }): Promise<SimulatedProgram> {
+  const guests = { 120: { kind: 'lxc', on: 'pve2', name: 'wiki', inside } };
+  const scenario = { intent: 'It must run', world: 'three-nodes', due: [], guests, ...keys, expect: { run: 'finished' } };
+  const { world } = parseScenario(JSON.stringify(scenario), 'scenario.yaml');
+  return SimulatedProgram.make({ world, ownNode: 'pve1', config: JSON.stringify({ guests: { patch } }) });
+}
+
+function getGuestSystem({ world }: SimulatedProgram): SimNode {
+  return world.guest(120).inside ?? assert.fail();
+}
+
+async function installByHand(program: SimulatedProgram, system: SimNode): Promise<void> {
+  await program.clock.pass(60_000);
+  for (const pending of system.apt.upgradable) applyPackageInstall(program.world, system, pending);
+}
+
+async function refreshRow(program: SimulatedProgram, id: number | string = 120): Promise<InventoryRow> {
+  await program.calls(['updates', '--refresh']);
+  const inventory = await readInventory(program.disk.open());
+  assert.ok(inventory.known);
+  return inventory.value.rows.find(({ vmid, name }) => (vmid ?? name) === id) ?? assert.fail();
+}
+
+async function refresh(program: SimulatedProgram, id?: string): Promise<readonly string[]> {
+  const row = await refreshRow(program, id);
+  const nowMs = program.clock.now();
+  return listExposures(row, nowMs).map((one) => `${Math.floor((nowMs - one.sinceMs) / dayMs)} days: ${describeExposure(one)}`);
+}
+
+for (const [name, inside] of Object.entries({
+  'from the security repository': { pending: [fix] },
+  'without a changelog': { pending: [{ ...fix, changelog: 'missing' }] },
+  'from a point release': { pending: [{ ...ordinary, changelog: ['CVE-2026-1000'] }] },
+  'with dnf': { pending: [fix], system: 'fedora' },
+}))
+  test(`a fix that was installed by hand ${name} gets its restart`, async () => {
+    const program = await createProgram(inside);
+    await installByHand(program, getGuestSystem(program));
+    assert.deepEqual(await refresh(program), [unused]);
+    assert.match((await program.calls(['updates', 'wiki'])).out, /the security fix for libssl3t64 is not in use/);
+    await program.runs();
+    const { fixHistory } = await refreshRow(program);
+    assert.deepEqual([fixHistory?.open, fixHistory?.used.map((used) => used.name)], [[], ['libssl3t64']]);
+  });
+
+test('a fix that was installed by hand waits where the policy allows no restart', async () => {
+  const program = await createProgram(
+    { pending: [fix] },
+    { nodes: { pve2: { pending: [fix] } } },
+    { 120: { name: 'wiki', reboot: 'never' } },
+  );
+  for (const system of [getGuestSystem(program), program.world.node('pve2')]) await installByHand(program, system);
+  await refresh(program);
+  await program.runs();
+  assert.deepEqual([await refresh(program), await refresh(program, 'pve2')], [[unused], [unused]]);
+});
+
+test('an ordinary update is no exposure, whether it is installed by hand or held', async () => {
+  const program = await createProgram({ pending: [ordinary, { ...ordinary, name: 'vim' }], held: ['vim'] });
+  await installByHand(program, getGuestSystem(program));
+  assert.deepEqual(await refresh(program), []);
+  assert.deepEqual((await refreshRow(program)).reading?.restartReasons, { known: true, value: [] });
+});
+
+for (const [name, system] of Object.entries({ apt: {}, dnf: { system: 'fedora' } }))
+  test(`a fix behind a hold of ${name} is an exposure`, async () => {
+    const program = await createProgram({ pending: [fix], held: ['libssl3t64'], ...system });
+    assert.deepEqual(await refresh(program), ['0 days: a security fix for libssl3t64 is blocked by a package hold']);
+  });
+
+test('any update of apk may be a fix', async () => {
+  const program = await createProgram({ pending: [{ name: 'nginx', from: '1.28.0-r1', to: '1.28.0-r2' }], system: 'alpine' });
+  assert.deepEqual(await refresh(program), ['0 days: a possible security fix for nginx is not installed yet']);
+  await program.runs();
+  assert.deepEqual(await refresh(program), []);
+});
+
+test('a release without support is exposed, and its missing repository names the end of support', async () => {
+  const program = await createProgram(withRelease('debian', '10'));
+  assert.match(
+    (await refresh(program)).join(),
+    /^\d+ days: debian 10 gets no more security fixes, because its support ended on 2024-06-30$/,
+  );
+  getGuestSystem(program).apt.brokenRepositories.set('http://deb.debian.org/debian', '404  Not Found');
+  await refresh(program);
+  const { out } = await program.calls(['updates', 'wiki']);
+  assert.match(out.replaceAll(/\s+/g, ' '), /support for debian 10 ended on 2024-06-30, and it gets no updates from/i);
+  assert.doesNotMatch(out, /repair or remove/i);
+});
