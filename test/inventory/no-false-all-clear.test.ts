@@ -86,9 +86,9 @@ async function collectClaims(inventory: Inventory) {
   const pickLines = (text: string) => text.split('\n').filter((line) => line.includes('subject'));
   const subjectId = inventory.rows.filter(({ name }) => name === 'subject').map(getInventoryRowId);
   const [webOverview = '', webDetails = ''] = await openWebPages(inventory, '/?q=subject', `/machines/${subjectId.join()}`);
-  const [webSummary = '', webRow = ''] = webOverview.split('<tbody>');
+  const [aboveRows = '', webRow = '', belowRows = ''] = webOverview.split(/<\/?tbody>/);
   return {
-    webSummary,
+    webSummary: aboveRows + belowRows,
     webRow: getPageText(webRow),
     webDetails,
     headline: overview.split('\n\n')[0] ?? '',

@@ -86,9 +86,9 @@ test('filters, searches and sorts the table without JavaScript', async (context)
   const page = await open(context);
   await page.saveInventory();
   const cases = {
-    '': 'nas db mail pve3 pve2 pve1 web test',
+    '': 'nas pve3 db mail pve2 pve1 web test',
     'show=security': 'db mail',
-    'show=attention': 'nas db mail pve3 pve2',
+    'show=attention': 'nas pve3 db mail pve2',
     'show=restart': 'pve2',
     'show=unknown': 'pve3',
     'show=unsupported': 'nas',
@@ -99,7 +99,7 @@ test('filters, searches and sorts the table without JavaScript', async (context)
     'q=pve2+debian&sort=name&order=desc': 'web mail db',
     'sort=updates&order=desc': 'db mail nas pve3 pve2 pve1 web test',
     'sort=updates': 'nas pve3 pve2 pve1 web mail db test',
-    'show=constructor&sort=__proto__&page=-1&order=up': 'nas db mail pve3 pve2 pve1 web test',
+    'show=constructor&sort=__proto__&page=-1&order=up': 'nas pve3 db mail pve2 pve1 web test',
   };
   for (const [query, names] of Object.entries(cases)) assert.equal(listNames(await page.getHtml(`/?${query}`)), names, query);
   assert.doesNotMatch(await page.getHtml('/?q="><img+src=x>'), /<img/);
@@ -170,8 +170,8 @@ test('splits a large table into pages', async (context) => {
     ...rest,
     rows: Array.from({ length: 250 }, (_, vmid) => rows.slice(3, 4).map((row) => ({ ...row, vmid }))).flat(),
   }));
-  assert.match(await page.getText(), /1 to 100 of 250 machines Next $/);
-  assert.match(await page.getText('/?page=9'), /201 to 250 of 250 machines Previous $/);
+  assert.match(await page.getText(), /1 to 100 of 250 machines Next Security updates /);
+  assert.match(await page.getText('/?page=9'), /201 to 250 of 250 machines Previous Security updates /);
 });
 
 test('lists the packages and CVE fixes of a machine', async (context) => {

@@ -141,7 +141,7 @@ test('closes the event stream and sends nothing more when a login expires', () =
     }, new AbortController().signal);
     assert.deepEqual(
       received.filter((event) => event !== 'alive'),
-      ['inventory', 'now', 'cluster', 'machines', 'events', 'login'],
+      ['inventory', 'now', 'cluster', 'machines', 'events', 'outlook', 'login'],
     );
   }));
 

@@ -118,7 +118,7 @@ for (const [title, acl] of [
       page.accounts[user] = acl;
       page.skip(30_000);
     });
-    assert.deepEqual(events, ['inventory', 'now', 'cluster', 'machines', 'events', 'login']);
+    assert.deepEqual(events, ['inventory', 'now', 'cluster', 'machines', 'events', 'outlook', 'login']);
   });
 
 const buttonsIn = ({ body }: { readonly body: string }) => listActions(body);

@@ -15,6 +15,7 @@ import {
 import { assessInventory } from './status.ts';
 import { isSameGuest } from '../records/guest-fingerprint.ts';
 import { explainUnreadable } from './exposure.ts';
+import { isLeftAlone } from './machine-summary.ts';
 
 /**
  * Classifies an update as a security fix, another update, or unclassified. Debian and Ubuntu publish security fixes in a separate
@@ -140,7 +141,7 @@ function mergeUpdate(update: PendingUpdate, before: PendingUpdate | undefined): 
 /** Records today's number of security updates. A later refresh on the same day replaces the entry. */
 export function addTodayToHistory(history: Inventory['history'], rows: Inventory['rows'], nowMs: number): readonly DailySecurityCount[] {
   const day = new Date(nowMs).toISOString().slice(0, 10);
-  const { totals } = assessInventory({ rows }, nowMs);
+  const { totals } = assessInventory({ rows: rows.filter((row) => !isLeftAlone(row)) }, nowMs);
   const today = { day, securityUpdates: totals.updates.security, unknownMachines: totals.unknown };
   return [...history.filter((entry) => entry.day < day), today].slice(-maxInventoryHistoryDays);
 }

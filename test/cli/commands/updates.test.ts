@@ -120,7 +120,7 @@ test('shows the true state of a held and an excluded node', async () => {
   const program = await createCluster('excluded_nodes: [pve2]', { pve2: { pending: [manager] }, pve3: { pending: [openssl] } });
   await program.calls(['hold', 'pve3']);
   const out = await readOutput(program, 'updates', '--refresh');
-  assert.match(out, /pve3 security updates 1 1 Proxmox VE 9\.0\.10 - 1 min pve2 updates 1 0 \+1\? Proxmox VE 9\.0\.10/);
+  assert.match(out, /pve3 security updates 1 1 1 min Proxmox VE 9\.0\.10 - 1 min .* pve2 excluded 1 0 \+1\? - Proxmox VE 9\.0\.10/);
   assert.match(out, /pve3: security updates pending since 2026-03-01; the next run will skip it \(held by \/etc\/proxroll\/hold/);
   assert.match(out, /pve2: the next run will skip it \(excluded by patch: false\)/);
 });
@@ -193,7 +193,7 @@ test('becomes stale after two days, and remembers since when a security update i
   const program = await createCluster('{}', { pve3: { pending: [openssl] } });
   await program.calls(['updates', '--refresh']);
   await program.clock.drive(program.clock.sleep(3 * dayMs), 4 * dayMs);
-  assert.match(await readOutput(program, 'updates'), /pve1 stale unknown unknown Proxmox VE 9\.0\.10 - 3 d/);
+  assert.match(await readOutput(program, 'updates'), /pve1 stale unknown unknown 3 d Proxmox VE 9\.0\.10 - 3 d/);
   assert.match(await readOutput(program, 'updates', '--refresh'), /pve3: security updates pending since 2026-03-01/);
 });
 
@@ -207,7 +207,7 @@ test('replaces a damaged inventory after a run, and finds the time of the last p
   );
   publishPackages(getWebGuest(program), [openssl]);
   assert.equal(await program.runs(), Exit.ok);
-  assert.match(await readOutput(program, 'updates'), /ct 110 \(web\) up to date 0 0 Debian 13 2026-03-01/);
+  assert.match(await readOutput(program, 'updates'), /ct 110 \(web\) up to date 0 0 - Debian 13 2026-03-01/);
   await program.clock.drive(Promise.all([store.remove('metrics.json'), store.remove('inventory/inventory.json')]), dayMs);
   assert.match(await readOutput(program, 'guests', '110'), /enrolled last patched .* 0 yes 2026-03-01 04:0\d/);
 });
