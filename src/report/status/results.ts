@@ -37,6 +37,7 @@ import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
 import { formatGuestRollbackTarget } from '../../model/run/guest-rollback.ts';
+import { describeChecking } from '../../model/run/single-server.ts';
 
 export interface MachineResult {
   /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
@@ -213,7 +214,7 @@ export function formatRunOutcome(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
     case 'running':
-      return rows.length === 0 ? 'checking the cluster' : formatCompletedMachineCounts(rows);
+      return rows.length === 0 ? describeChecking(state) : formatCompletedMachineCounts(rows);
     case 'paused':
       return `paused: ${state.paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
