@@ -11,7 +11,7 @@ try {
   tab.setDefaultTimeout(300_000);
   await tab.goto(demo.url);
   await tab.getByText('Hold scheduled runs').waitFor();
-  await savePicture(tab, 'page.webp', '.inventory tbody tr:nth-child(3)', 0);
+  await savePicture(tab, 'page.webp', '.inventory tbody tr:nth-child(8)', 0);
 
   await tab.emulateMedia({ colorScheme: 'dark' });
   await tab.getByText('Start now').click();

@@ -88,7 +88,7 @@ test('filters, searches and sorts the table without JavaScript', async (context)
   const cases = {
     '': 'nas pve3 db mail pve2 pve1 web test',
     'show=security': 'db mail',
-    'show=attention': 'nas pve3 db mail pve2',
+    'show=attention': 'nas',
     'show=restart': 'pve2',
     'show=unknown': 'pve3',
     'show=unsupported': 'nas',
