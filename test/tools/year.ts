@@ -70,8 +70,8 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
   });
 }
 
-function formatMail({ atMs, kind, severity, text }: ReceivedMessage): string {
-  return `==== ${formatLocalTime(atMs)} (${kind}, ${severity})\n${text}\n`;
+function formatMail({ atMs, kind, severity, mail }: ReceivedMessage): string {
+  return `==== ${formatLocalTime(atMs)} (${kind}, ${severity})\n${mail}\n`;
 }
 
 function parseCount(text: string): number {

@@ -12,6 +12,7 @@ import {
   type ReceivedMessage,
 } from './observations.ts';
 import { getWindowStartMs, listDays, windowMs } from './schedules.ts';
+import { isExposureNews, mayBeOverdue } from './silence-rules.ts';
 
 const noticeBeginningMs = 2 * dayMs;
 /** A command that has broken its guest is tried again only after a week. */
@@ -25,12 +26,14 @@ export function listNoise(seen: Observations): readonly Occurrence[] {
   const noise: Occurrence[] = [];
   let reminderDay = -Infinity;
   for (const message of seen.messages) {
+    if (isExposureNews(message, seen)) continue;
     const { writtenAtMs: atMs, kind, severity, subject } = message;
     const reason = [...listRunReasons(message, seen), ...listConditionReasons(message, seen)].find((other) => !used.has(other));
     const isReminder =
       seen.conditions.some((one) => holdsAt(one, atMs, getNoticeEndMs(one)) && isAbout(message, one)) ||
       lacksApproval(seen, atMs) ||
-      namesMissedFix(message, seen);
+      namesMissedFix(message, seen) ||
+      (message.code === 'exposure' && message.warnsOf.some((machine) => mayBeOverdue(seen, machine, atMs)));
     if (reason !== undefined) used.add(reason);
     else if (namesFurtherMachine(message, seen)) continue;
     else if (isReminder && severity !== 'info' && getDayNumber(atMs) >= reminderDay + 7) reminderDay = getDayNumber(atMs);
@@ -69,11 +72,11 @@ function listConditionReasons(message: ReceivedMessage, { conditions }: Observat
 }
 
 /** An obstacle of several machines becomes a problem of each only when that machine has an update, which is news. */
-function namesFurtherMachine({ subject, writtenAtMs: atMs }: ReceivedMessage, { conditions, messages }: Observations): boolean {
+function namesFurtherMachine({ warnsOf, writtenAtMs: atMs }: ReceivedMessage, { conditions, messages }: Observations): boolean {
   return conditions.some((condition) => {
     if (!holdsAt(condition, atMs)) return false;
     const earlier = messages.filter((one) => one.severity !== 'info' && one.writtenAtMs >= condition.fromMs && one.writtenAtMs < atMs);
-    const isNew = (name: string): boolean => subject.startsWith(name) && earlier.every(({ text }) => !text.includes(name));
+    const isNew = (name: string): boolean => warnsOf.includes(name) && earlier.every(({ text }) => !text.includes(name));
     return condition.preventsUpdate?.some(isNew) === true;
   });
 }
@@ -110,11 +113,11 @@ function lacksApproval(seen: Observations, atMs: number): boolean {
 /** Lists the timer's starts, and the plain notices and results of the nightly schedule, apart from its notice before the first run. */
 export function listRoutineMessages(seen: Observations): readonly Occurrence[] {
   const { messages, starts } = seen;
-  const isRoutine = ({ kind, severity, schedule, run, subject, atMs }: ReceivedMessage): boolean => {
+  const isRoutine = ({ kind, severity, schedule, run, text, atMs }: ReceivedMessage): boolean => {
     if (starts.some((start) => start.run === run && start.isByPerson)) return false;
     if (kind === 'started') return true;
     if (!isNightly(seen, schedule) || severity !== 'info') return false;
-    return kind === 'planned' ? starts.some((start) => start.atMs < atMs) : kind === 'finished' && !subject.startsWith('resolved');
+    return kind === 'planned' ? starts.some((start) => start.atMs < atMs) : kind === 'finished' && !/^resolved: /m.test(text);
   };
   return messages.filter(isRoutine).map(({ atMs, kind, subject }) => ({ atMs, text: `${kind}: ${subject}` }));
 }

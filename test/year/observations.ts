@@ -80,8 +80,11 @@ export interface ReceivedMessage {
   readonly run?: string;
   readonly schedule?: string;
   readonly subject: string;
-  /** The subject and the body. */
+  /** The subject and the body that a webhook gets. Their wording is stable. */
   readonly text: string;
+  /** The subject and the body that a person reads. */
+  readonly mail: string;
+  readonly code?: string;
   readonly failedMachines: readonly string[];
   /** The machines that it names as having a problem. */
   readonly warnsOf: readonly string[];
@@ -99,6 +102,8 @@ export interface RunStart {
 
 export interface StatusReading extends Occurrence {
   readonly exit: number | 'killed';
+  /** The machines that it names as having a problem. */
+  readonly warnsOf: readonly string[];
 }
 
 export class Observations {

@@ -1,6 +1,7 @@
 /** Reduces a delivered notification to what the judges need. */
 import type { World } from '../../sim/world/world.ts';
 import { formatNotificationSubject, formatPlainTextBody, type NotificationMessage } from '../../src/model/notifications/message.ts';
+import { buildEmail } from '../../src/notifications/email.ts';
 import { hourMs } from './local-time.ts';
 import type { ReceivedMessage } from './observations.ts';
 import { renamedSuffix } from './schedules.ts';
@@ -14,10 +15,12 @@ export function toReceivedMessage(message: NotificationMessage, world: World): R
   );
   const writtenAtMs = atMs - message.atMs > hourMs ? message.atMs : atMs;
   const schedule = message.schedule === undefined ? {} : { schedule: message.schedule.replace(renamedSuffix, '') };
+  const email = buildEmail({ to: ['root'] }, message);
+  const mail = `${email.subject}\n${email.text}`;
   // A single server's name is in every subject, as the sender.
-  const named = listNamedMachines(`${message.outcome}\n${formatPlainTextBody(message)}`, world);
+  const named = listNamedMachines(mail.replace(/\([^()]*\) \[proxroll\]/, ''), world);
   const warnsOf = named.filter((machine) => isWarningAbout(message, machine));
-  return { ...message, ...schedule, atMs, writtenAtMs, subject, text, failedMachines, warnsOf };
+  return { ...message, ...schedule, atMs, writtenAtMs, subject, text, mail, failedMachines, warnsOf };
 }
 
 /** Returns the titles of the machines that a text calls by their title or their name. */

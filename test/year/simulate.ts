@@ -12,6 +12,7 @@ import { toReceivedMessage } from './received-message.ts';
 import { RunRecorder } from './run-recorder.ts';
 import { readSiteSchedules } from './schedules.ts';
 import { receiverOrigin, type YearSite } from './sites.ts';
+import { readStatus } from './status-reading.ts';
 import { ownNode, SimSystemd } from './systemd.ts';
 import { recordUnfixedDays } from './unfixed-days.ts';
 import { WorldSampler } from './world-sampler.ts';
@@ -90,7 +91,7 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
     const message = toReceivedMessage(notification, world);
     seen.messages.push(message);
     keptSnapshots.judgeMessage(message.text);
-    note(`message (${message.kind}, ${message.severity}): ${message.text}`);
+    note(`message (${message.kind}, ${message.severity}): ${message.mail}`);
   };
   world.log.listen(({ isPrinted, subject, text }) => {
     if (isPrinted) note(`world: ${subject} ${text}`);
@@ -110,16 +111,16 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
     if (exit === internalErrorExit) recordError(`proxroll ${argv.join(' ')} has crashed: ${output.slice(-400)}`);
     if (argv[0] === 'cancel') attempt('the run is cancelled', () => recorder.checkEndedRun(output));
   };
-  const readStatus = async (): Promise<void> => {
+  const observeNoon = async (): Promise<void> => {
     sampler.sampleDamage();
     sampler.sampleFixes();
     keptSnapshots.judgeDay();
-    const { exit, output } = await systemd.run(['status']);
-    seen.statuses.push({ atMs: clock.now(), exit, text: output.replaceAll(/\s+/g, ' ') });
-    note(`proxroll status exits with ${exit}\n${output}`);
+    const status = await readStatus(systemd, world);
+    seen.statuses.push(status);
+    note(`proxroll status exits with ${status.exit}\n${status.text}`);
   };
   recordUnfixedDays(world, systemd, sampler.fixes, seen);
-  repeatDaily(clock, '12:00', () => void readStatus());
+  repeatDaily(clock, '12:00', () => void observeNoon());
   repeatDaily(clock, '01:00', () => {
     sampler.sampleSettings();
     program.figures.length = 0;

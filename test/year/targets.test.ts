@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toInstantMs, withSiteTimeZone } from './local-time.ts';
-import { Observations, type Condition, type Exposure, type ReceivedMessage, type RunStart } from './observations.ts';
-import { readSiteSchedules } from './schedules.ts';
+import { Observations, type Condition, type Exposure, type ReceivedMessage, type RunStart, type UnfixedDay } from './observations.ts';
+import { listDays, readSiteSchedules } from './schedules.ts';
 import { formatMisses, judgeYear } from './targets.ts';
 
 function listMisses(observe: (seen: Observations) => void): Promise<readonly string[]> {
@@ -28,7 +28,8 @@ function buildMessage(day: number, text: string, fields: Partial<ReceivedMessage
     subject: text,
     text,
     failedMachines: [],
-    warnsOf: [],
+    mail: text,
+    warnsOf: fields.severity === 'info' ? [] : [text],
     ...fields,
   };
 }
@@ -104,9 +105,14 @@ test('requires status to fail and name a damaged guest, and to recover after the
   const misses = await listMisses(({ conditions, statuses }) => {
     conditions.push(buildCondition('damage', 0, 1));
     const atMs = toInstantMs(1, '12:00');
-    const text = 'Open problem of ct 110 (dns)';
-    statuses.push({ atMs, exit: 6, text }, { atMs, exit: 0, text }, { atMs, exit: 6, text: 'not planned: ct 110' });
-    statuses.push({ atMs: toInstantMs(3, '12:00'), exit: 6, text: 'ct 110' });
+    const text = 'dns is down';
+    const warnsOf = ['ct 110'];
+    statuses.push(
+      { atMs, exit: 6, text, warnsOf },
+      { atMs, exit: 0, text, warnsOf },
+      { atMs, exit: 6, text: 'not planned: ct 110', warnsOf: [] },
+    );
+    statuses.push({ atMs: toInstantMs(3, '12:00'), exit: 6, text, warnsOf });
   });
   assert.deepEqual(misses, [
     'false all-clears of status: day 1, Fri Mar 27 12:00: ct 110 is broken, but status exits with 0',
@@ -213,7 +219,10 @@ test('requires status and a warning to show an overdue fix, even if an obstacle 
   const misses = await listMisses(({ conditions, exposures, statuses }) => {
     conditions.push({ ...buildCondition('obstacle', 0, 9), preventsUpdate: ['ct 110'] });
     exposures.push(buildExposure('ct 110', 0, 10));
-    statuses.push({ atMs: toInstantMs(5, '12:00'), exit: 0, text: 'stale' }, { atMs: toInstantMs(6, '12:00'), exit: 6, text: 'stale' });
+    statuses.push(
+      { atMs: toInstantMs(5, '12:00'), exit: 0, text: 'stale', warnsOf: [] },
+      { atMs: toInstantMs(6, '12:00'), exit: 6, text: 'stale', warnsOf: [] },
+    );
   });
   assert.deepEqual(misses, [
     'false all-clears of status: day 5, Tue Mar 31 12:00: ct 110 has not used the fix for libssl, but status neither fails nor names it',
@@ -227,4 +236,39 @@ test('allows no reminder of a cause that has ended', async () => {
     messages.push(buildMessage(1, 'ct 110 DEGRADED'), buildMessage(8, 'ct 110 DEGRADED'));
   });
   assert.deepEqual(misses, ['warnings about a cause that has ended: day 8, Fri Apr 03 03:10: "DEGRADED" in "ct 110 DEGRADED"']);
+});
+
+/** The fix is released on day 0, seen on day 1, due on day 2, and in use on day 20. */
+async function judgeWarnings(waitsFor: UnfixedDay['waitsFor'], days: readonly number[], named = 'ct 110'): Promise<readonly string[]> {
+  const misses = await listMisses(({ unfixedDays, messages }) => {
+    const exposure = buildExposure('ct 110', 0, 20);
+    unfixedDays.push(...listDays(0, 19).map((day) => ({ day, exposure, waitsFor })));
+    messages.push(...days.map((day) => buildMessage(day, named, { kind: 'problems', code: 'exposure' })));
+  });
+  return [...new Set(misses.map((miss) => miss.replace(/: .*/, '')))];
+}
+
+const unreported = 'days that an overdue fix goes unreported';
+const reportedLate = 'machines whose overdue fix is reported late';
+const groundless = 'warnings of a fix that is not overdue';
+const noise = 'messages with no change and nothing new';
+
+test('requires a warning three days after the run that was due, and then weekly', async () => {
+  assert.deepEqual(await judgeWarnings('run', [5, 12, 19]), []);
+  assert.deepEqual(await judgeWarnings('run', [6, 13]), [reportedLate]);
+  assert.deepEqual(await judgeWarnings('run', [5, 13]), [unreported, reportedLate]);
+  assert.deepEqual(await judgeWarnings('run', [5, 12, 19], 'ct 111'), [noise, unreported, reportedLate, groundless]);
+});
+
+test("allows a week without a run, a month after a warning of the owner's choice, and silence until a hold ends", async () => {
+  assert.deepEqual(await judgeWarnings('nothing', [8, 15]), []);
+  assert.deepEqual(await judgeWarnings('nothing', [9, 16]), [unreported, reportedLate]);
+  assert.deepEqual(await judgeWarnings('owner', [1]), []);
+  assert.deepEqual(await judgeWarnings('owner', []), [unreported, reportedLate]);
+  assert.deepEqual(await judgeWarnings('end of hold', []), []);
+});
+
+test('allows no warning before a fix is overdue, or once it is in use', async () => {
+  assert.deepEqual(await judgeWarnings('run', [2, 9, 16]), [noise, groundless]);
+  assert.deepEqual(await judgeWarnings('run', [5, 12, 19, 26]), [noise, groundless]);
 });

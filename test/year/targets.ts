@@ -13,7 +13,7 @@ import {
   type Sample,
 } from './observations.ts';
 import { listDays, windowMs } from './schedules.ts';
-import { listLateReports, measureUnreportedDays } from './silence-rules.ts';
+import { listGroundlessReports, listLateReports, measureUnreportedDays } from './silence-rules.ts';
 
 export interface YearFigure {
   readonly what: string;
@@ -47,6 +47,7 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
     forbid('problems without a message or reminder', listUnreportedProblems(seen)),
     limitWorst('days that an overdue fix goes unreported', measureUnreportedDays(seen), 7),
     forbid('machines whose overdue fix is reported late', listLateReports(seen)),
+    forbid('warnings of a fix that is not overdue', listGroundlessReports(seen)),
     forbid('warnings about a cause that has ended', listOutdatedWarnings(seen)),
     forbid('starts at a time that nobody chose', listUntimelyStarts(seen)),
     forbid('dates in messages that did not come true', brokenPromises),
@@ -101,7 +102,7 @@ function getLongestExposureDays({ exposures, endMs }: Observations, matches: (ma
  */
 function listFalseAllClears(seen: Observations): readonly Occurrence[] {
   const overdue = listOverdueFixes(seen);
-  return seen.statuses.flatMap(({ atMs, exit, text: output }) => {
+  return seen.statuses.flatMap(({ atMs, exit, warnsOf }) => {
     if (exit === 'killed' || exit === invalidConfigExit) return [];
     const omissions = seen.conditions
       .filter((condition) => holdsAt(condition, atMs))
@@ -111,17 +112,12 @@ function listFalseAllClears(seen: Observations): readonly Occurrence[] {
           return [`${machine} ${text}, but status exits with ${exit}`];
         const isKnown =
           kind === 'damage' || (kind === 'failure' && !listConcealingConditions(seen, condition).some((one) => holdsAt(one, atMs, dayMs)));
-        return isKnown && !showsProblem(output, machine) ? [`${machine} ${text}, but status does not name it`] : [];
+        return isKnown && !warnsOf.includes(machine) ? [`${machine} ${text}, but status does not name it`] : [];
       });
-    const hidden = overdue.find((fix) => exit === 0 && holdsAt(fix, atMs) && !showsProblem(output, fix.machine));
+    const hidden = overdue.find((fix) => exit === 0 && holdsAt(fix, atMs) && !warnsOf.includes(fix.machine));
     if (hidden !== undefined) omissions.push(`${describeExposure(hidden)}, but status neither fails nor names it`);
     return omissions.map((text) => ({ atMs, text }));
   });
-}
-
-/** It is not enough that the machine appears in some list. */
-function showsProblem(status: string, machine: string): boolean {
-  return new RegExp(`problem of ${machine}|not patched: ${machine}|${machine} (\\S+ )?(failed|paused|stopped at)`).test(status);
 }
 
 /** Each rollback discards data and so deserves its message. Finding the bad package may take a few, but they must come to an end. */
