@@ -9,7 +9,9 @@ import { SeededRandom } from '../runtime/random.ts';
 import { VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 import { fiveNodeWorld } from '../world/presets.ts';
+import { GiB, type WorldSpec } from '../world/spec.ts';
 import { patchRunStages } from '../../src/stages/index.ts';
+import { breakShopOnUpdate, shopSystem } from './bad-release.ts';
 
 export interface DemoWatcher {
   showEntry(entry: JournalEntry, state: RunState): void;
@@ -19,7 +21,12 @@ export interface DemoWatcher {
 }
 
 /** One guest of the demo is on local storage, so the configuration allows shutting it down. */
-export const demoConfig = { guests: { policy: { '111': 'shutdown' } } };
+const demoConfig = { guests: { policy: { '111': 'shutdown' }, patch: { shop: { snapshot: true } } } };
+
+const demoWorld: WorldSpec = {
+  ...fiveNodeWorld,
+  guests: { ...fiveNodeWorld.guests, 124: { kind: 'lxc', name: 'shop', on: 'pve5', memoryBytes: GiB, inside: shopSystem } },
+};
 
 /** A run of this size finishes within hours unless it hangs. */
 const timeLimitMs = 12 * 3_600_000;
@@ -45,7 +52,8 @@ interface DemoOptions {
 
 async function runOnce({ seed, speed, version }: DemoOptions, watcher: DemoWatcher): Promise<RunExecutionResult> {
   const clock = new VirtualClock(speed === 0 ? {} : { pace: speed });
-  const world = new World(fiveNodeWorld, clock, new SeededRandom(seed));
+  const world = new World(demoWorld, clock, new SeededRandom(seed));
+  breakShopOnUpdate(world);
   const config = configSchema.parse(demoConfig);
   const agent = new SimAgent({
     world,

@@ -1,4 +1,5 @@
 /** Describes the cluster of the web demo. It has a machine in nearly every state that the dashboard can show. */
+import { shopSystem } from '../../sim/rehearsal/bad-release.ts';
 import { GiB, type GuestSpec, type NodeSpec, type OsSpec, type PackageSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import { packageSets } from '../../sim/world/presets.ts';
 import type { DailySecurityCount, Inventory } from '../model/inventory/inventory.ts';
@@ -56,6 +57,7 @@ const world: WorldSpec = {
     121: container('proxy', 'pve2', {}),
     122: container('wiki', 'pve1', { files: { '/etc/os-release': debian10 } }),
     123: container('git', 'pve4', {}),
+    124: container('shop', 'pve1', shopSystem),
   },
   machines: {
     '192.0.2.5': { name: 'nas', pending: [tzdata] },
@@ -69,7 +71,18 @@ export const demoCluster = {
   config: {
     guests: {
       policy: { 111: 'shutdown' },
-      patch: { 101: 'web-a', 102: 'web-b', 103: 'db', 110: 'mail', 113: 'monitor', 120: 'dns', 121: 'proxy', 122: 'wiki', 123: 'git' },
+      patch: {
+        101: 'web-a',
+        102: 'web-b',
+        103: 'db',
+        110: 'mail',
+        113: 'monitor',
+        120: 'dns',
+        121: 'proxy',
+        122: 'wiki',
+        123: 'git',
+        shop: { snapshot: true },
+      },
     },
     machines: { nas: { kind: 'linux', host: '192.0.2.5' }, offsite: { kind: 'linux', host: '192.0.2.6' } },
   },

@@ -23,6 +23,8 @@ import { inventoryDueMarkerPath } from '../inventory/deferred-refresh.ts';
 
 export interface SimulatedNodeOptions {
   readonly world: WorldSpec;
+  /** Adds behaviour that `world` cannot describe. */
+  readonly prepareWorld?: (world: World) => void;
   /**
    * The simulated node that runs proxroll. It must not need a reboot, because the demo's web UI would keep running while the node is down.
    */
@@ -50,6 +52,7 @@ export class SimulatedNode {
     this.clock = new VirtualClock({ startMs: options.startMs });
     this.disk = new SimDisk(this.clock);
     this.#world = new World(options.world, this.clock, new SeededRandom(options.seed));
+    options.prepareWorld?.(this.#world);
   }
 
   get isServiceActive(): boolean {

@@ -1,4 +1,5 @@
 /** Connects the real web UI to a simulated cluster, for `proxroll demo --web`. */
+import { breakShopOnUpdate } from '../../sim/rehearsal/bad-release.ts';
 import { updateTrialsPath } from '../model/kernels/update-trials.ts';
 import type { DemoOptions } from '../cli/interfaces.ts';
 import { configSchema } from '../config/schema.ts';
@@ -72,7 +73,7 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
     secret: 'demo',
     sendAction,
     isServiceActive: () => Promise.resolve(node.isServiceActive),
-    banner: 'Demo: this cluster is simulated. Try every button.',
+    banner: 'Demo: this cluster is simulated. Start a run: an update will break the guest “shop”, and proxroll will roll it back.',
   });
   return {
     handleRequest: withDemoLogin(handleRequest),
@@ -91,7 +92,7 @@ async function prepareNode(options: SimulatedNodeOptions, realClock: Clock): Pro
     startMs: getNextSundayRunMs(options.startMs - 3_600_000) - weekMs,
   });
   await fastForward(lastSunday, lastSunday.startService(), realClock);
-  const node = new SimulatedNode(options);
+  const node = new SimulatedNode({ ...options, prepareWorld: breakShopOnUpdate });
   // Both clusters start on the old kernel, so last Sunday's kernel records would say that every node has gone back to it.
   for (const [path, text] of lastSunday.disk.files)
     if (path !== inventoryPath && path !== updateTrialsPath) node.disk.files.set(path, text);

@@ -52,32 +52,39 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
     assert.equal('status' in response && response.status, 401);
   });
 
-  test('starts, pauses and resumes a simulated run in the browser', { skip: skipUnlessInstalled('chromium') }, async (context) => {
-    const browser = await launchBrowser();
-    context.after(() => browser.close());
-    const tab = await openTab(browser);
-    tab.setDefaultTimeout(generousTimeoutMs);
-    const problems: string[] = [];
-    tab.on('pageerror', ({ message }) => problems.push(message));
-    const press = async (name: string): Promise<void> => {
-      await Promise.all([tab.waitForResponse('**/wish'), tab.getByRole('button', { name }).click()]);
-    };
-    await tab.goto(demo.url);
-    await tab.getByText('Start now').click();
-    await Promise.all([demo.runUntil(/Pause after pve/), press('Start the run')]);
-    await press('Pause after');
-    // The page has no button to pause until the run has been resumed.
-    const resumed = demo.runUntil(/Pause after pve/);
-    await tab.getByRole('heading', { name: 'The run is paused' }).waitFor();
-    await Promise.all([resumed, press('Resume')]);
-    await tab.locator('#now .badge', { hasText: 'Running' }).waitFor();
-    await tab.locator('.node .guests').first().waitFor();
-    await demo.runUntil(/Last run: 3 nodes.* just now/, /pve2 node Up to date/);
-    await tab.locator('#result', { hasText: /^Last run: 3 nodes, \d+ guests and 1 external machine patched .* just now/s }).waitFor();
-    await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();
-    assert.deepEqual((await runAxe(tab)).violations, []);
-    assert.deepEqual([...problems, ...demo.errors], []);
-  });
+  test(
+    'starts, pauses and resumes a simulated run in the browser, and shows its rollback',
+    { skip: skipUnlessInstalled('chromium') },
+    async (context) => {
+      const browser = await launchBrowser();
+      context.after(() => browser.close());
+      const tab = await openTab(browser);
+      tab.setDefaultTimeout(generousTimeoutMs);
+      const problems: string[] = [];
+      tab.on('pageerror', ({ message }) => problems.push(message));
+      const press = async (name: string): Promise<void> => {
+        await Promise.all([tab.waitForResponse('**/wish'), tab.getByRole('button', { name }).click()]);
+      };
+      await tab.goto(demo.url);
+      await tab.getByText('Start now').click();
+      await Promise.all([demo.runUntil(/Pause after pve/), press('Start the run')]);
+      await press('Pause after');
+      // The page has no button to pause until the run has been resumed.
+      const resumed = demo.runUntil(/Pause after pve/);
+      await tab.getByRole('heading', { name: 'The run is paused' }).waitFor();
+      await Promise.all([resumed, press('Resume')]);
+      await tab.locator('#now .badge', { hasText: 'Running' }).waitFor();
+      await tab.locator('.node .guests').first().waitFor();
+      await demo.runUntil(/Last run: .*Ended just now/, /pve2 node Up to date/);
+      await tab
+        .getByText(/shop.* rolled back/)
+        .first()
+        .waitFor();
+      await tab.locator('.inventory tr', { hasText: /^pve2 nodeUp to date/ }).waitFor();
+      assert.deepEqual((await runAxe(tab)).violations, []);
+      assert.deepEqual([...problems, ...demo.errors], []);
+    },
+  );
 });
 
 test('the command prints the address, and stops the server on Ctrl-C', async () => {

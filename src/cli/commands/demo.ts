@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander';
+import { Exit } from '../errors/exit-codes.ts';
 import { withAlternateScreen, createRunView } from '../output/live-view.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
 import { parseWholeNumberOption } from '../options/options.ts';
@@ -47,9 +48,14 @@ export function addDemoCommand(program: Command, session: CliSession): void {
         });
         if (outcome === undefined) return;
         if (!json) session.print('');
-        session.exit = printRunOutcome(session, outcome, json === true);
+        const exit = printRunOutcome(session, outcome, json === true);
+        // The broken update is part of the demo, so it does not fail the command.
+        session.exit = exit === Exit.incomplete ? Exit.ok : exit;
+        if (json) return;
         const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
-        if (!json) session.printNotice(`\nThat was a simulated cluster. Next, on a node of your own: ${command} (changes nothing)`);
+        session.printNotice('\nThat was a simulated cluster, with an update that was meant to break "shop".');
+        session.printNotice('proxroll noticed, saved its data and rolled it back. It works again.');
+        session.printNotice(`Next, on a node of your own: ${command} (changes nothing)`);
       },
     );
 }

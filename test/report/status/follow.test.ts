@@ -102,7 +102,11 @@ test('the demo leaves its summary on the screen and removes the live view', { sk
   await screen.runs(100, 30, `${demo} --speed 600`);
   try {
     await screen.shows(/^prod: running/m, titles);
-    await screen.shows(/^run \S+ of prod: \d nodes patched in [^]*left with 0/m);
+    await screen.shows(/^That was a simulated cluster[^]*left with 0/m);
+    assert.match(
+      await screen.everything(),
+      /^run \S+ of prod: ct 124 \(shop\) .*4 nodes patched in [^]*rolled\s+back\s+to\s+its\s+snapshot/m,
+    );
     assert.doesNotMatch(await screen.everything(), /^(prod: (running|finished)|pve\d: waiting for|node +step)/m);
   } finally {
     await screen.close();
