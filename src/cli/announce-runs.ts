@@ -44,8 +44,8 @@ export async function announceNextRuns(session: CliSession): Promise<void> {
       }
     }
   } finally {
-    // This command runs every hour, so it also retries the messages that have not arrived, and ends the copies that are due.
-    await actions.flushListeners();
+    // This command runs every hour, so it also looks for overdue fixes, retries undelivered messages, and ends the copies that are due.
+    await actions.watchExposure().finally(() => actions.flushListeners());
     await actions.expireCopies();
   }
   if (refusals[0] !== undefined) throw refusals[0];

@@ -363,6 +363,8 @@ export interface CliActions {
    * @returns A message if a run or an approved plan prevented some or all of that.
    */
   refreshInventory(): Promise<string | undefined>;
+  /** Judges the stored inventory again, and reports missing security fixes if the daily refresh no longer does. */
+  watchExposure(): Promise<void>;
   /** Deletes the timed snapshots and backups that are due, unless a run is in progress. */
   expireCopies(): Promise<void>;
   /** Accepts a machine as it is. Returns false if its record cannot be changed now. */

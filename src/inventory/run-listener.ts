@@ -8,6 +8,7 @@ import { collectInventory } from './refresh.ts';
 import { saveRefreshedInventory } from './save.ts';
 import { deferInventoryRefresh, isInventoryDeferred } from './deferred-refresh.ts';
 import { reviewOpenProblems } from './problems/review-problems.ts';
+import { updateExposureVerdicts } from './judge-exposure.ts';
 
 const refreshTimeoutMs = 2 * 60_000;
 const stoppingTimeoutMs = 5_000;
@@ -50,4 +51,5 @@ export async function inspectAndSaveInventory(runtime: Runtime): Promise<void> {
   await reviewOpenProblems(runtime, cluster);
   const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false });
   await saveRefreshedInventory(runtime.ports, inventory);
+  await updateExposureVerdicts(runtime);
 }

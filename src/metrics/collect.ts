@@ -41,6 +41,7 @@ import { isChangeInPlace } from '../model/run/temporary-change.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { listOpenProblems } from '../model/records/open-problems.ts';
 import { parseGuestTitle } from '../model/guests/guest-title.ts';
+import { addOverdueProblems, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -110,6 +111,7 @@ export function buildMetrics(
     cluster,
     machines = [],
     records,
+    verdicts = [],
     removed = [],
     lastRun,
     isExecuting: isRunActive,
@@ -121,6 +123,7 @@ export function buildMetrics(
     readonly cluster?: ClusterState;
     readonly machines?: readonly MachinePatchStatus[];
     readonly records?: readonly MachineRecord[];
+    readonly verdicts?: readonly ExposureVerdict[];
     readonly removed?: readonly string[];
     readonly lastRun?: RunState;
     /** True if the most recent run is currently being executed by a proxroll process. */
@@ -143,7 +146,7 @@ export function buildMetrics(
   // A removed machine loses all its series at once, although only the daily refresh ends its problems. Damage is reviewed every time.
   const problems =
     records &&
-    listOpenProblems(records).filter(
+    addOverdueProblems(listOpenProblems(records), verdicts).filter(
       ({ machine, kind, isUnwatched }) => isUnwatched !== true && (kind === 'damage' || kind === 'copy' || !removed.includes(machine)),
     );
   return {

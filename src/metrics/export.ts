@@ -56,6 +56,8 @@ import { readMachineRecords } from '../engine/records/record-store.ts';
 import { applyRunToRecords } from '../engine/records/apply-run.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { getRunOutcome } from '../engine/outcome/outcome.ts';
+import { readExposureVerdicts } from '../engine/inventory/exposure-file.ts';
+import { updateExposureVerdicts } from '../inventory/judge-exposure.ts';
 
 export interface MetricsWriter {
   /**
@@ -114,6 +116,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           web: runtime.config.web_address,
           machines,
           records,
+          verdicts: await readExposureVerdicts(store),
           removed,
           isExecuting: failedRun === undefined || failedRun !== lastRun?.run,
         };
@@ -213,6 +216,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           machines = conditions.patchStatuses;
           inventory = knownValue(conditions.inventory);
           await saveRefreshedInventory(runtime.ports, conditions.inventory).then((saved) => (inventory = knownValue(saved)), onTrouble);
+          await updateExposureVerdicts(runtime).catch(onTrouble);
           forecast = await readNextRunForecast(runtime, clusterState, lastRun);
           return addClusterStateToMetricsHistory(history, clusterState);
         });
@@ -244,12 +248,13 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
   if (mayWrite) await reviewOpenProblems(runtime, clusterState);
   const { inventory: refreshed, patchStatuses: machines } = await readMachineConditions(runtime, clusterState);
   const inventory = mayWrite ? await saveRefreshedInventory(runtime.ports, refreshed) : refreshed;
+  const verdicts = await (mayWrite ? updateExposureVerdicts(runtime) : readExposureVerdicts(store));
   const forecast = await readNextRunForecast(runtime, clusterState, lastRun);
   const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
   const records = addEndedTurns(await readMachineRecords(store), lastRun);
   const removed = listRemovedMachines(records, runtime, clusterState);
   const metrics = {
-    ...buildMetrics(history, { ...common, records, removed, ...omitUndefined({ lastRun, nextRun: forecast }) }),
+    ...buildMetrics(history, { ...common, records, verdicts, removed, ...omitUndefined({ lastRun, nextRun: forecast }) }),
     ...omitUndefined({
       ...(await readScheduleMetrics(runtime, isRunActive, lastRun)),
       areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),

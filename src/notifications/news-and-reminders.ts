@@ -53,6 +53,8 @@ export interface AlertObservation {
   readonly current: readonly Alert[];
   /** Selects the earlier alerts that would be among the current ones if they still held. */
   readonly covers: (alert: Alert) => boolean;
+  /** Leaves the ended problems of machines to the next observation. */
+  readonly defersEnds?: boolean;
   /** Allows the weekly reminder, and says whether the machines have just been inspected. */
   readonly reminder?: 'reviewed' | 'unreviewed';
 }

@@ -10,6 +10,8 @@ import type { MissedStart } from '../model/schedules/schedule-status.ts';
 /** `timer-start` means that the timer started no run because of the paused one. */
 export type ReminderOccasion = 'timer-start' | 'daily-refresh';
 
+export type ExposureOccasion = 'refresh' | 'hourly';
+
 /** Observes a run. None of its methods throws, and only `waitForPending` and `flush` make the caller wait. */
 export interface RunListener {
   /** Receives each freshly discovered cluster state. */
@@ -28,6 +30,8 @@ export interface RunListener {
   onOrphanedDrain(drain: OrphanedDrain, status: 'drained' | 'released'): void;
   /** Reports that a refresh has reviewed the open problems. */
   onProblemsReviewed?(clusterState: ClusterState): void;
+  /** Reports that the verdicts on the machines' exposures have been renewed. */
+  onExposureJudged?(occasion: ExposureOccasion): void;
   /** Reports that the service ended with an error, which may also happen before a run has begun. */
   onError(error: unknown, canResume: boolean): void;
   /** Reports that the service was killed while no run was active, so that the message of a start or an end may be missing. */

@@ -20,6 +20,11 @@ import { markAsPassed } from '../../engine/start-and-resume/other-runs.ts';
 import { canBePassed } from '../../engine/paused-runs/reservations.ts';
 import { hasWave } from '../../engine/journal/turn-waves.ts';
 import { expireCopiesBetweenRuns, expireCopiesIfDue } from '../../inventory/expire-copies.ts';
+import { updateExposureVerdicts } from '../../inventory/judge-exposure.ts';
+import { isRecent } from '../../model/inventory/status.ts';
+
+/** After a boot, the refresh that was missed has this long to catch up. */
+const bootGraceMs = 2 * 3_600_000;
 
 /** @param onRefreshed - Called after a refreshed inventory has been stored. */
 export function createInventoryActions(
@@ -29,9 +34,42 @@ export function createInventoryActions(
   onRefreshed: () => Promise<void>,
 ): Pick<
   CliActions,
-  'readInventory' | 'readMachineRecords' | 'omitDeletedCopies' | 'readOpenProblems' | 'refreshInventory' | 'acceptMachine' | 'expireCopies'
+  | 'readInventory'
+  | 'readMachineRecords'
+  | 'omitDeletedCopies'
+  | 'readOpenProblems'
+  | 'refreshInventory'
+  | 'acceptMachine'
+  | 'expireCopies'
+  | 'watchExposure'
 > {
-  const { store } = runtime.ports;
+  const { store, clock } = runtime.ports;
+  const { redact = String } = runtime;
+  const refresh = async (): Promise<string | undefined> => {
+    const cluster = await discoverCluster(runtime);
+    const reason = await findReasonToKeepPackageLists(store, cluster);
+    const paused = reason === undefined ? await listUnfinishedRuns(store) : [];
+    for (const state of paused) await ignoreDiskFullError(markAsPassed(store, state));
+    const keptLists = paused.flatMap(listMachinesWithPlannedLists);
+    const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined, keptLists });
+    await recheckUpdatedMachines(runtime, cluster);
+    await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
+    await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
+    listener.onProblemsReviewed?.(cluster);
+    await listener.waitForPending();
+    await saveRefreshedInventory(runtime.ports, inventory);
+    return reason && `the package lists were not refreshed, because ${reason}`;
+  };
+  const reportExposure = async (attempt?: { readonly error?: string }): Promise<void> => {
+    await updateExposureVerdicts(runtime, attempt);
+    listener.onExposureJudged?.(attempt === undefined ? 'hourly' : 'refresh');
+    await listener.waitForPending();
+  };
+  /** A run may be installing the missing fixes, but one that never ends must not hide them. */
+  const reportBesideRun = async (): Promise<void> => {
+    const stored = await readInventory(store);
+    if (stored.known && !isRecent(stored.value.refreshedAtMs, clock.now())) await reportExposure({ error: 'a run is still in progress' });
+  };
   return {
     readInventory: () => readInventory(store),
     readMachineRecords: () => readMachineRecords(store),
@@ -41,23 +79,21 @@ export function createInventoryActions(
       !(await isServiceActive()) &&
       updateMachineRecords(runtime.ports, (records) => records.map((record) => (record.title === title ? acceptMachine(record) : record))),
     expireCopies: () => expireCopiesIfDue(runtime, isServiceActive),
+    watchExposure: async () => {
+      if ((clock.uptime?.()?.uptimeMs ?? Infinity) >= bootGraceMs && !(await isServiceActive())) await reportExposure();
+    },
     refreshInventory: async () => {
-      if (await isServiceActive())
+      if (await isServiceActive()) {
+        await reportBesideRun();
         return 'nothing was refreshed, because a run is in progress; the run refreshes the inventory when it ends';
-      const cluster = await discoverCluster(runtime);
-      const reason = await findReasonToKeepPackageLists(store, cluster);
-      const paused = reason === undefined ? await listUnfinishedRuns(store) : [];
-      for (const state of paused) await ignoreDiskFullError(markAsPassed(store, state));
-      const keptLists = paused.flatMap(listMachinesWithPlannedLists);
-      const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined, keptLists });
-      await recheckUpdatedMachines(runtime, cluster);
-      await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
-      await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
-      listener.onProblemsReviewed?.(cluster);
-      await listener.waitForPending();
-      await saveRefreshedInventory(runtime.ports, inventory);
+      }
+      const limitation = await refresh().catch(async (error: unknown) => {
+        await reportExposure({ error: redact(error instanceof Error ? error.message : String(error)) });
+        throw error;
+      });
+      await reportExposure({});
       await onRefreshed();
-      return reason && `the package lists were not refreshed, because ${reason}`;
+      return limitation;
     },
   };
 }

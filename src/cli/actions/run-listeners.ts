@@ -29,7 +29,7 @@ import { getRunOutcome, markIfInterrupted } from '../../engine/outcome/outcome.t
 import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
 import type { AlarmLog } from './notifications/alarm-log.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
-import { createNewsFilter, listBlockerKeys } from './notifications/news-filter.ts';
+import { createNewsFilter, getBadTimeKey, listBlockerKeys } from './notifications/news-filter.ts';
 import { recheckAlert } from './notifications/recheck-reminders.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
@@ -37,6 +37,7 @@ import { startsMoreThanWeekly } from '../../model/schedules/schedule-times.ts';
 import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './notifications/schedule-dates.ts';
 import { addPauseParagraphs, addResultParagraphs } from './notifications/run-paragraphs.ts';
 import { awaitsLateNode } from '../../engine/paused-runs/returned-node.ts';
+import { buildExposureNotifications } from '../../notifications/exposure-messages.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -87,19 +88,26 @@ export function createNotificationListener(
     if (listGuestsStoppedByRun(current.state).length > 0) await clock.sleep(guestStartDelayMs, current.sent.signal);
   };
   /** Sends the message that a run has ended, also to everybody who was alarmed about that run. */
-  const notifyEnd = (message: NotificationMessage, state: RunState): void => {
+  const notifyEnd = (
+    message: NotificationMessage,
+    state: RunState,
+    addNews?: (end: NotificationMessage) => Promise<readonly NotificationMessage[]>,
+  ): void => {
     notifyNews(async () => {
       // Only an earlier process can have recorded an alarm.
       const followsUp = [...listJournaledAlarms(state), ...(state.run === begunHere ? [] : await alarms.read(state.run))];
       const worded = isRunOver(state) ? await addResultParagraphs(message, state, alarms, runtime) : message;
-      return [withOutcomes(followsUp.length > 0 ? { ...worded, followsUp } : worded, state) ?? worded];
+      const end = withOutcomes(followsUp.length > 0 ? { ...worded, followsUp } : worded, state) ?? worded;
+      return addNews?.(end) ?? [end];
     });
   };
+  const getTimes = (name: string): readonly string[] => (runtime && findSchedule(runtime.config, name))?.times ?? [];
   const news = createNewsFilter({
     alarms,
     clock,
     schedules,
-    runsMoreThanWeekly: (name) => startsMoreThanWeekly((runtime && findSchedule(runtime.config, name))?.times ?? []),
+    runsMoreThanWeekly: (name) => startsMoreThanWeekly(getTimes(name)),
+    getTimes,
     asksForNotices: (name) => scopes[name]?.announce_runs === true,
     recheck: async (alert, keys) => runtime && recheckAlert(runtime, alert, keys),
   });
@@ -108,8 +116,7 @@ export function createNotificationListener(
   };
   const notifyResult = (message: NotificationMessage, state: RunState): void => {
     if (state.trigger !== 'timer' || (state.phase !== 'finished' && state.postponed === undefined)) {
-      notifyEnd(message, state);
-      return notifyNews(() => news.filterResult(message, state, 'sent'));
+      return notifyEnd(message, state, (result) => news.filterResult(result, state, 'unfiltered'));
     }
     notifyNews(async () => {
       const followsUp = [...listJournaledAlarms(state), ...(await alarms.read(state.run))];
@@ -169,6 +176,12 @@ export function createNotificationListener(
       onClusterState(clusterState);
       notifyNews(() => news.listProblemMessages(origin));
     },
+    onExposureJudged: (occasion) =>
+      notifyNews(async () => {
+        const report = await alarms.claimExposures(occasion, clock);
+        const cluster = report?.cluster ?? origin.cluster;
+        return report === undefined ? [] : buildExposureNotifications({ cluster, host: origin.host, atMs: clock.now() }, report);
+      }),
     onUpcomingRun: (run, clusterState, onOmitted) => {
       onClusterState(clusterState);
       const message = buildUpcomingRunNotification(origin, clock.now(), run);
@@ -213,7 +226,8 @@ export function createNotificationListener(
     },
     onMissedStart: (start) => {
       const message = buildMissedStartNotification({ cluster: origin.cluster, host: origin.host }, clock.now(), start);
-      notifyNews(async () => news.filterRefusal(await addNextAttempt(message, runtime), 'start', ['missed']));
+      const keys = ['missed', ...(start.isRepeated === true ? [getBadTimeKey(getTimes(start.schedule))] : [])];
+      notifyNews(async () => news.filterRefusal(await addNextAttempt(message, runtime), 'start', keys));
     },
     onOrphanedDrain: (drain, status) => {
       const build = status === 'drained' ? buildOrphanedDrainReminderNotification : buildOrphanedDrainReleaseNotification;
@@ -251,6 +265,7 @@ export function combineRunListeners(listeners: readonly RunListener[]): RunListe
     onEvent: (entry, state) => listeners.forEach((listener) => listener.onEvent(entry, state)),
     onEnd: (...details) => listeners.forEach((listener) => listener.onEnd(...details)),
     onProblemsReviewed: (clusterState) => listeners.forEach((listener) => listener.onProblemsReviewed?.(clusterState)),
+    onExposureJudged: (occasion) => listeners.forEach((listener) => listener.onExposureJudged?.(occasion)),
     onUpcomingRun: (...details) => listeners.forEach((listener) => listener.onUpcomingRun(...details)),
     onOperatorNeeded: (...details) => listeners.forEach((listener) => listener.onOperatorNeeded(...details)),
     onMissedStart: (start) => listeners.forEach((listener) => listener.onMissedStart?.(start)),

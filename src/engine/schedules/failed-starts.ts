@@ -71,7 +71,11 @@ export async function listLostStarts(
     const wasNodeOff = bootedAtMs > afterMs && Math.max(dueAtMs, timer.activeSinceMs ?? 0) <= bootedAtMs + maxBootMs;
     if (!wasTimerOn && !wasNodeOff) continue;
     const cause = wasTimerOn ? 'proxroll.timer did not start the service' : 'this node or proxroll.timer was off';
-    lost.push({ ...describeMissedStart(start, cause, config), ...(timer.hasOtherTimes ? { isFinal: true } : {}) });
+    lost.push({
+      ...describeMissedStart(start, cause, config),
+      ...(wasTimerOn ? {} : { isBadTime: true }),
+      ...(timer.hasOtherTimes ? { isFinal: true } : {}),
+    });
   }
   return lost;
 }

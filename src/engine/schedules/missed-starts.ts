@@ -2,12 +2,13 @@
 import { findSchedule, hasNamedSchedules, packagedTime } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+import { defaultScheduleName, formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 import { describeHoldingRun, type HoldingRun, type MissedStart } from '../../model/schedules/schedule-status.ts';
 import { formatWeekdayDateTime } from '../../model/time/time-zone.ts';
 import { getConfiguredWindowStatus } from '../time-budget/time-left.ts';
 import type { QueuedStart, ScheduleQueue } from './queue.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import type { LastRunStartAttempt } from '../stored-runs/last-start.ts';
 
 const maxWaitHours = 4;
 /** A reboot of this node takes less time than this. After a longer silence, the node or the service has been off. */
@@ -49,6 +50,19 @@ export function describeMissedStart(start: QueuedStart, cause: string, config: C
   const command = cmd`proxroll run${formatScheduleOption(start.name)}${findWindowEndMs(start, config) === undefined ? '' : ' --now'}`;
   const advice = rich`wait for its next start, or run it ${holdingRun === undefined ? 'now' : 'once that run has ended'}: ${command}`;
   return { schedule: start.name, dueAtMs: start.dueAtMs, finding: createFinding(`the start was missed, because ${cause}`, advice) };
+}
+
+/** Waiting for the next start is no advice once two in a row have been missed. */
+export function markRepeatedMiss(start: MissedStart, previous: LastRunStartAttempt | undefined, config: Config): MissedStart {
+  if (start.isBadTime !== true || previous?.findings[0]?.check !== 'schedule' || previous.atMs >= start.dueAtMs) return start;
+  return { ...start, isRepeated: true, finding: { ...start.finding, advice: adviseAnotherTime(start.schedule, config) } };
+}
+
+export function adviseAnotherTime(name: string, config: Config): string {
+  const { times = [], config: own = config } = findSchedule(config, name) ?? {};
+  const key = name === defaultScheduleName ? '"schedule"' : `schedules.${name}.schedule`;
+  const windows = own.windows.length === 0 ? '' : ' and its windows';
+  return `it keeps missing "${times.join(', ')}", so change ${key}${windows} to a time when this node is on and no other run works`;
 }
 
 export function describeUnmatchedStart(atMs: number): Finding {

@@ -24,7 +24,14 @@ import { deleteRequestOfWaitingRun } from '../service-options/run-request.ts';
 import type { Runtime } from '../context/runtime.ts';
 import { addDueStarts, decideTimerStart, isResumeDue, mayHaveRequestedStart } from './due-starts.ts';
 import { checkStartRetryLimit } from './interrupted-start.ts';
-import { describeMissedStart, describeUnmatchedStart, findWindowEndMs, isLastScheduleRemoved, noScheduleFinding } from './missed-starts.ts';
+import {
+  describeMissedStart,
+  describeUnmatchedStart,
+  findWindowEndMs,
+  isLastScheduleRemoved,
+  markRepeatedMiss,
+  noScheduleFinding,
+} from './missed-starts.ts';
 import {
   hasWakeTime,
   nextStartMarkerPath,
@@ -81,7 +88,8 @@ export async function takeScheduleTurn(
     starting,
   });
   await recordFailedStarts(store, config);
-  for (const start of missed) {
+  for (const found of missed) {
+    const start = markRepeatedMiss(found, await readLastStartAttempt(store, found.schedule), config);
     await saveMissedStart(store, start);
     // The reminder of the paused run names the starts that it holds up.
     if (decision?.kind !== 'held-up' || !due.includes(start.schedule)) onMissedStart?.(start);

@@ -129,6 +129,7 @@ export function listExpiredStarts(
   return queue.waiting.flatMap((start) => {
     const holdingRun = findHoldingRun(start.name, halted)?.pause;
     const cause = findExpiryCause(start, { ...facts, holdingRun });
-    return cause === undefined ? [] : describeMissedStart(start, cause, facts.config, holdingRun);
+    if (cause === undefined) return [];
+    return { ...describeMissedStart(start, cause, facts.config, holdingRun), ...(holdingRun === undefined ? { isBadTime: true } : {}) };
   });
 }

@@ -73,6 +73,10 @@ export interface MissedStart {
   readonly schedule: string;
   readonly dueAtMs: number;
   readonly finding: Finding;
+  /** True if another time would have avoided the cause. */
+  readonly isBadTime?: true;
+  /** True if that holds, and the start before it was missed too. */
+  readonly isRepeated?: true;
   /** True if it is not made up for, because a drop-in has given the timer other times. */
   readonly isFinal?: true;
 }

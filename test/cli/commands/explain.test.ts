@@ -11,6 +11,7 @@ test('explains every check, pause and exit code, each with a single meaning', as
   // `approval` is not a preflight check, because the timer requires it before the checks run. `rollback` is the refusal of that command.
   const codes = [
     'approval',
+    'exposure',
     'rollback',
     'schedule',
     'skipped-work',

@@ -10,6 +10,7 @@ import {
   alertStateSchema,
   compareAlerts,
   listMachineAlerts,
+  type Alert,
   type AlertChanges,
   type AlertObservation,
 } from '../../../notifications/news-and-reminders.ts';
@@ -17,6 +18,8 @@ import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
 import type { Clock } from '../../../ports/clock.ts';
+import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
+import { claimExplainedExposures, claimExposureReport } from './exposure-log.ts';
 
 export interface MachineConditions {
   readonly problems: readonly MachineProblem[];
@@ -31,6 +34,10 @@ export interface AlarmLog {
   readMachines(): Promise<MachineConditions>;
   /** Stores these alerts and those of the machines as known, and returns what has changed. If that fails, every alert is new. */
   claimAlerts(observation: AlertObservation, clock: Clock): Promise<AlertChanges>;
+  readAlerts(): Promise<readonly Alert[]>;
+  claimExposures(occasion: ExposureOccasion, clock: Clock): ReturnType<typeof claimExposureReport>;
+  /** Returns the machines whose security fixes wait for the schedules that these alerts are about. */
+  claimWaitingMachines(alerts: readonly Alert[], clock: Clock): Promise<readonly string[]>;
 }
 
 const alarmsSchema = z.array(z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }));
@@ -56,20 +63,27 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
     if (known.some((alarm) => alarm.kind === kind && alarm.severity === severity)) return;
     await store.write(getPath(run), `${JSON.stringify([...known, { kind, severity }])}\n`);
   };
+  const readAlerts = async (): Promise<readonly Alert[]> => (await readJsonFile(store, alertsPath, alertStateSchema))?.alerts ?? [];
+  const fallBackTo =
+    <T>(fallback: T) =>
+    (error: unknown): T => {
+      onError(error);
+      return fallback;
+    };
+  const withLock = <T>(clock: Clock, work: () => Promise<T>, fallback: T): Promise<T> =>
+    withStoreLock({ store, clock }, 'alerts', work, () => fallback).catch(fallBackTo(fallback));
+  const readConditions = (): Promise<MachineConditions> => readMachines(store).catch(fallBackTo({ problems: [], rolledBack: [] }));
+  const readOthers = async () => ({ ...(await readConditions()), alerts: await readAlerts() });
   return {
+    readAlerts: () => readAlerts().catch(fallBackTo([])),
+    claimExposures: (occasion, clock) => withLock(clock, () => claimExposureReport(store, readOthers, occasion, clock.now()), undefined),
+    claimWaitingMachines: (alerts, clock) =>
+      withLock(clock, async () => claimExplainedExposures(store, { ...(await readConditions()), alerts }, clock.now()), []),
     add: (run, alarm) => add(run, alarm).catch(onError),
-    read: (run) =>
-      read(run).catch((error: unknown) => {
-        onError(error);
-        return [];
-      }),
-    readMachines: () =>
-      readMachines(store).catch((error: unknown) => {
-        onError(error);
-        return { problems: [], rolledBack: [] };
-      }),
+    read: (run) => read(run).catch(fallBackTo([])),
+    readMachines: readConditions,
     claimAlerts: async (observation, clock) => {
-      const { current, covers } = observation;
+      const { current, covers, defersEnds = false } = observation;
       let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
       const claim = async (): Promise<void> => {
         const all = [...current, ...listMachineAlerts((await readMachines(store)).problems)];
@@ -77,14 +91,14 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
         const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
         const { state, ...found } = compareAlerts(
           before,
-          { ...observation, current: all, covers: (alert) => alert.source === 'machine' || covers(alert) },
+          { ...observation, current: all, covers: (alert) => (alert.source === 'machine' ? !defersEnds : covers(alert)) },
           clock.now(),
         );
         changes = found;
         // Losing this write only repeats a message.
         if (before.alerts.length + state.alerts.length > 0) await store.write(alertsPath, `${JSON.stringify(state)}\n`, 'passing');
       };
-      await withStoreLock({ store, clock }, 'alerts', claim, () => undefined).catch(onError);
+      await withLock(clock, claim, undefined);
       return changes;
     },
   };

@@ -22,7 +22,9 @@ import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import type { StepKind, StepName } from '../../../model/plan/step.ts';
 import { emphasizeNews } from '../../../notifications/plain/result.ts';
 import { needsAttention } from '../../../model/notifications/paragraph.ts';
+import { addWaitingMachines } from '../../../notifications/exposure-messages.ts';
 
+type Changes = AlertChanges & { readonly waitingMachines?: readonly string[] };
 type Messages = Promise<readonly NotificationMessage[]>;
 
 /** Each method returns the messages to send. From then on, the outbox sees to it that they arrive. */
@@ -33,8 +35,8 @@ export interface NewsFilter {
   filterRefusal(message: NotificationMessage, source: 'start' | 'pause' | 'notice', keys: readonly string[]): Messages;
   /** A retry that has changed nothing, and ends for the same cause as before, is no news. */
   filterPostponement(message: NotificationMessage, state: RunState, delivery: 'due' | 'if-news'): Messages;
-  /** @param delivery - A result may be `sent` already, or be `due` even without news because somebody is waiting for it. */
-  filterResult(message: NotificationMessage, state: RunState, delivery: 'sent' | 'due' | 'if-news'): Messages;
+  /** @param delivery - An `unfiltered` result keeps its severity. One that somebody is waiting for is `due` even without news. */
+  filterResult(message: NotificationMessage, state: RunState, delivery: 'unfiltered' | 'due' | 'if-news'): Messages;
   listProblemMessages(origin: Pick<NotificationMessage, 'cluster' | 'host'>): Messages;
 }
 
@@ -44,29 +46,46 @@ export interface NewsFilterOptions {
   /** The names of all schedules, if the configuration has named ones. */
   readonly schedules: readonly string[];
   readonly runsMoreThanWeekly: (schedule: string) => boolean;
+  readonly getTimes: (schedule: string) => readonly string[];
   /** Returns true if the schedule's own settings ask for its notices. */
   readonly asksForNotices: (schedule: string) => boolean;
   readonly recheck: (alert: Alert, keys: readonly string[]) => Promise<Alert | undefined>;
 }
 
-/** A schedule that has not run for this long is announced, whatever its plan. */
+/** A schedule that has not run for this long is announced once, whatever its plan. */
 const recentRunMs = 6 * 86_400_000;
+const badTimePrefix = 'missed/';
 
-export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly, asksForNotices, recheck }: NewsFilterOptions): NewsFilter {
+export function createNewsFilter({
+  alarms,
+  clock,
+  schedules,
+  runsMoreThanWeekly,
+  getTimes,
+  asksForNotices,
+  recheck,
+}: NewsFilterOptions): NewsFilter {
   const existing = schedules.length === 0 ? [defaultScheduleName] : schedules;
   let isStartReported = false;
-  const compare = async (observation: AlertObservation): Promise<AlertChanges> => {
+  let isResultReported = false;
+  const compare = async (observation: AlertObservation): Promise<Changes> => {
     const covers = (alert: Alert): boolean =>
       observation.covers(alert) || (alert.schedule !== undefined && !existing.includes(alert.schedule));
     const changes = await alarms.claimAlerts({ ...observation, covers }, clock);
-    return { ...changes, reminders: await recheckReminders(changes.reminders, observation.current, recheck) };
+    const reminders = omitSecondAccounts(await recheckReminders(changes.reminders, observation.current, recheck));
+    return { ...changes, reminders, waitingMachines: reminders.length === 0 ? [] : await alarms.claimWaitingMachines(reminders, clock) };
   };
-  const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, changes: AlertChanges) =>
-    buildAlertNotifications(origin, clock.now(), {
+  const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, { reminders, waitingMachines = [], ...changes }: Changes) => [
+    ...buildAlertNotifications(origin, clock.now(), {
       ...changes,
       begun: changes.begun.filter(isOfMachine),
       ended: changes.ended.filter(isOfMachine),
-    });
+      reminders: [],
+    }),
+    ...buildAlertNotifications(origin, clock.now(), { begun: [], ended: [], unwatched: [], reminders }).map((reminder) =>
+      addWaitingMachines(reminder, waitingMachines),
+    ),
+  ];
   const filter = async (
     message: NotificationMessage,
     source: Alert['source'],
@@ -80,10 +99,9 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
     const begun = changes.begun.filter(
       ({ subject, run, alarm }) => run !== message.run || alarm.severity === 'error' || !named.includes(subject),
     );
-    return [
-      ...(isDue || changes.begun.some((alert) => alert.source === source) ? [message] : []),
-      ...describe(message, { ...changes, begun }),
-    ];
+    const own = changes.begun.filter((alert) => alert.source === source);
+    const waiting = source === 'start' && own.length > 0 ? await alarms.claimWaitingMachines(own, clock) : [];
+    return [...(isDue || own.length > 0 ? [addWaitingMachines(message, waiting)] : []), ...describe(message, { ...changes, begun })];
   };
   return {
     filterRefusal: filter,
@@ -93,16 +111,22 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const nodes = state.plan?.nodePlans.map(({ node }) => node);
       return filter(message, 'start', [`postponed/${state.postponed?.code}`], delivery === 'due' || hasEffects, nodes);
     },
-    listProblemMessages: async (origin) => describe(origin, await compare({ current: [], covers: () => false, reminder: 'reviewed' })),
+    listProblemMessages: async (origin) => {
+      // Right after a result, only a new problem is worth another message.
+      const scope = isResultReported ? { defersEnds: true } : ({ reminder: 'reviewed' } as const);
+      return describe(origin, await compare({ current: [], covers: () => false, ...scope }));
+    },
     filterStart: async (message, plan) => {
       isStartReported = !hasNoNewWork(plan, await alarms.readMachines());
       return isStartReported ? [{ ...message, isRoutine: true }] : [];
     },
     filterNotice: async (message, { plan, findings, startsMs, earlier, approval }) => {
+      const schedule = getScheduleName(plan);
+      const hasBadTime = (alert: Alert): boolean => alert.schedule === schedule && alert.key === getBadTimeKey(getTimes(schedule));
+      if ((await alarms.readAlerts()).some(hasBadTime)) return [];
       if (isEmptyPlan(plan)) return filter({ ...message, hadEmptyPlan: true }, 'notice', listEmptyPlanKeys(plan, findings));
       if (findings.some(isBlockingFinding)) return filter(message, 'notice', listBlockerKeys(findings));
       if (message.code === 'approval') return filter(message, 'notice', [computePlanDigest(plan)]);
-      const schedule = getScheduleName(plan);
       const hasRunRecently = earlier.some(
         (run) => run.trigger === 'timer' && getScheduleName(run) === schedule && startsMs - run.beganAtMs < recentRunMs,
       );
@@ -111,8 +135,10 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const obstacles = findings.map(getFindingKey).filter(isSkippedWorkKey);
       // A frequent schedule warns of an obstacle once, and leaves the rest to the weekly reminder.
       const warnsOnce = isRoutine && obstacles.length > 0 && approval === undefined;
-      if (!hasRunRecently || (message.severity !== 'info' && !warnsOnce)) return filter(message, 'notice', obstacles, true);
-      const news = await filter(message, 'notice', obstacles);
+      const keys = [...obstacles, ...listSuspectKeys(plan), ...(hasRunRecently || !isRoutine ? [] : ['first-run'])];
+      if (message.severity !== 'info' && !warnsOnce) return filter(message, 'notice', keys, true);
+      if (!hasRunRecently) return filter(message, 'notice', keys, !isRoutine);
+      const news = await filter(message, 'notice', keys);
       if (news.includes(message) || hasNoNewWork(plan, await alarms.readMachines())) return news;
       return [isRoutine ? { ...message, severity: 'info', isRoutine } : message, ...news];
     },
@@ -120,11 +146,15 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
       const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
       const changes = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
       // Its turns have left nothing, so the result of a run that has missed a start would otherwise read like an all-clear.
-      const addsProblems = state.hasMissedStart === true && delivery !== 'sent';
+      const addsProblems = state.hasMissedStart === true && delivery !== 'unfiltered';
       const isShown = ({ run, source }: Alert): boolean =>
         source === 'result' || (run === state.run && (addsProblems || message.severity !== 'info'));
       const others = { ...changes, begun: changes.begun.filter((alert) => !isShown(alert)) };
-      if (delivery === 'sent') return describe(message, others);
+      const send = (result: NotificationMessage): readonly NotificationMessage[] => {
+        isResultReported = result.isRoutine !== true || changes.ended.length > 0;
+        return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
+      };
+      if (delivery === 'unfiltered') return send(message);
       const shown = changes.begun.filter((alert) => isShown(alert) && !followsKnownProblem(alert, state));
       const hasNewError = hasBrokenMachine(state) || shown.some((alert) => isOfMachine(alert) && alert.alarm.severity === 'error');
       const isPlain = delivery === 'if-news' && !hasNewError && shown.length === 0;
@@ -141,7 +171,7 @@ export function createNewsFilter({ alarms, clock, schedules, runsMoreThanWeekly,
         ...(hasNewError || message.plain === undefined ? {} : { plain: emphasizeNews(message.plain, news) }),
         ...(isPlain && (isFrequent || isStillBlocked) && !hasRebootedNode(state) ? { isRoutine: true } : {}),
       };
-      return [addEndedAlerts(result, changes.ended), ...describe(message, { ...others, ended: [] })];
+      return send(result);
     },
   };
 }
@@ -157,10 +187,31 @@ async function recheckReminders(
   for (const [group, alert] of new Map(reminders.filter((one) => !isOfMachine(one)).map((one) => [getGroup(one), one]))) {
     const isInGroup = (other: Alert): boolean => getGroup(other) === group;
     const keys = reminders.filter(isInGroup).map(({ key }) => key);
-    const now = alert.source === 'start' && current.some(isInGroup) ? alert : await recheck(alert, keys);
+    const isFresh = alert.source === 'start' && current.some(isInGroup) && !alert.key.startsWith(badTimePrefix);
+    const now = isFresh ? alert : await recheck(alert, keys);
     if (now !== undefined) checked.push(now);
   }
   return checked;
+}
+
+/** One missed start is one problem: a paused run stands for the starts that it holds up, and a missed start for a timer that fired late. */
+function omitSecondAccounts(reminders: readonly Alert[]): readonly Alert[] {
+  const isMiss = ({ source, key }: Alert): boolean => source === 'start' && key === 'missed';
+  if (reminders.some(({ source }) => source === 'pause')) return reminders.filter((alert) => !isMiss(alert));
+  const isUnmatched = ({ schedule, key }: Alert): boolean => schedule === defaultScheduleName && key === 'schedule/cluster';
+  return reminders.some(isMiss) ? reminders.filter((alert) => !isUnmatched(alert)) : reminders;
+}
+
+/** The key has the times that are always missed, so that the notices return once those are changed. */
+export function getBadTimeKey(times: readonly string[] = []): string {
+  return `${badTimePrefix}${times.join()}`;
+}
+
+/** A version that has broken another machine is news, because the owner may want to reject it before the run. */
+function listSuspectKeys({ machines = [] }: Plan): readonly string[] {
+  return machines.flatMap(({ node, suspects = [] }) =>
+    suspects.flatMap(({ name, to, brokenMachines }) => (brokenMachines.includes(node) ? [] : `suspect/${name}=${to}`)),
+  );
 }
 
 export function getFindingKey({ check, subject }: Finding): string {

@@ -11,7 +11,7 @@ import { getHoldUpAdvice } from '../../../model/schedules/schedule-status.ts';
 import { toAdviceSteps } from '../../../model/text/advice-steps.ts';
 import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import { formatDateTime, formatWeekdayDateTime } from '../../../report/terminal/time-format.ts';
-import { getFindingKey } from './news-filter.ts';
+import { getBadTimeKey, getFindingKey } from './news-filter.ts';
 import { discoverClusterAndBuildPlan, toReadOnlyRuntime } from '../plan-cluster.ts';
 import { readNextAttempt, type NextAttempt } from '../../../engine/schedules/next-attempt.ts';
 import { readLastStartAttempt } from '../../../engine/stored-runs/last-start.ts';
@@ -21,6 +21,7 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { describeLastingPause } from '../../../notifications/plain/pause.ts';
 import { buildParagraph, capitalize } from '../../../notifications/plain/sentences.ts';
 import { awaitsLateNode } from '../../../engine/paused-runs/returned-node.ts';
+import { adviseAnotherTime } from '../../../engine/schedules/missed-starts.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -51,6 +52,11 @@ async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | u
 /** A schedule whose blocker is gone, or shows only at a real start, has still not done its work. */
 async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly string[]): Promise<Alert | undefined> {
   const { schedule = defaultScheduleName } = alert;
+  if (keys.includes(getBadTimeKey(findSchedule(runtime.config, schedule)?.times))) {
+    const [label, advice] = ['has still not run', adviseAnotherTime(schedule, runtime.config)];
+    const plain = [buildParagraph('important', `${capitalize(alert.subject)} ${label}`, [], advice)];
+    return { ...alert, label, detail: '', steps: toAdviceSteps(advice), plain };
+  }
   const blocker = (await listBlockers(runtime, schedule)).find((finding) => keys.includes(getFindingKey(finding)));
   const next = await readNextAttempt(runtime, schedule);
   const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;

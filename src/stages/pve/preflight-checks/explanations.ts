@@ -5,11 +5,11 @@ import { cmd, rich } from '../../../model/text/rich-text.ts';
 
 /**
  * Maps each check name to its explanation. `approval` is included although it is not a preflight check: the plan's approval is verified
- * before the checks, and only for runs that the timer starts. So are `rollback`, the refusal of that command, `schedule` and
- * `skipped-work`.
+ * before the checks, and only for runs that the timer starts. So are `rollback`, the refusal of that command, `schedule`,
+ * `skipped-work` and `exposure`.
  */
 export const pveCheckExplanations: Readonly<
-  Record<CheckName | 'approval' | 'schedule' | 'rollback' | 'skipped-work', ProblemCodeExplanation>
+  Record<CheckName | 'approval' | 'schedule' | 'rollback' | 'skipped-work' | 'exposure', ProblemCodeExplanation>
 > = {
   approval: {
     means:
@@ -37,6 +37,11 @@ export const pveCheckExplanations: Readonly<
     means:
       'A scheduled start began no run: it could not wait any longer for another run, the node was off, the service failed or was never started, or no schedule was due when the timer fired.',
     fix: rich`Wait for the next attempt, which \`proxroll status\` shows, or use ${cmd`proxroll run --schedule NAME`}. If no schedule was due, \`proxroll config check\` compares the timer with the configuration.`,
+  },
+  exposure: {
+    means: 'A machine lacks a security fix that no scheduled run has put to use, or cannot be checked for fixes.',
+    fix: rich`Follow the advice in the message. To see what each machine lacks: ${cmd`proxroll updates`}`,
+    more: 'If you want it that way, a hold with `--until` stops the reminders until that date, and excluding the machine stops them for good.',
   },
   'skipped-work': {
     means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',

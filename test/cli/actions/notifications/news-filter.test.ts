@@ -87,6 +87,7 @@ class Site {
       clock: this.clock,
       schedules: ['nightly', 'monthly', 'default'],
       runsMoreThanWeekly: (name) => name === 'nightly',
+      getTimes: () => ['daily 03:00'],
       asksForNotices: () => false,
       recheck: (alert, keys) => Promise.resolve({ ...alert, label: `rechecked ${keys.join()}` }),
       ...this.options,
@@ -177,8 +178,8 @@ test('sends a result that somebody waits for, and none twice', async () => {
   const site = new Site();
   assert.deepEqual(await site.call((filter) => filter.filterResult(message, timerRun, 'due')), info);
   assert.deepEqual(
-    await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly, ...withWarnings('a') }, 'sent')),
-    [],
+    await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly, ...withWarnings('a') }, 'unfiltered')),
+    error,
   );
   assert.deepEqual(await site.finish(withWarnings('a')), ['warning: ct 110 (wiki): a']);
   const run = (filter: NewsFilter) =>
@@ -190,7 +191,7 @@ test('recognises a warning by its machine and step, whatever its text', async ()
   const site = new Site();
   assert.deepEqual(await site.finish(withWarnings('a')), ['warning: ct 110 (wiki): a']);
   await site.finish({ schedule: monthly });
-  await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly }, 'sent'));
+  await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly }, 'unfiltered'));
   assert.deepEqual(await site.finish(withWarnings('b')), []);
   assert.deepEqual(await site.finish(withWarnings('b', 'c')), ['warning: ct 110 (wiki): c']);
   assert.deepEqual(await site.finish({ ...withWarnings('b'), ...withSteps(['snapshot']) }), ['warning: ct 110 (wiki): b']);
@@ -268,6 +269,49 @@ const noticeCases: readonly (readonly [string, Partial<UpcomingRun>, readonly st
 ];
 for (const [what, run, expected] of noticeCases)
   test(`the notice of ${what} sends ${expected[0] ?? 'nothing'}`, async () => assert.deepEqual(await new Site().announce(run), expected));
+
+test('announces the first night once, and nothing at a time that is always missed', async () => {
+  const site = new Site();
+  assert.deepEqual([await site.announce({ earlier: [] }), await site.announce({ earlier: [] })], [info, []]);
+  await site.refuse(['missed', 'missed/daily 03:00']);
+  assert.deepEqual(await site.announce(), []);
+  site.options = { getTimes: () => ['daily 12:00'] };
+  assert.deepEqual(await site.announce(), routine);
+});
+
+test('a version that has broken another guest makes one notice news', async () => {
+  const site = new Site();
+  const plan = { ...emptyPlan, machines: [planTurn(['upgrade'], { suspects: [{ name: 'nginx', to: '2', brokenMachines: ['nas'] }] })] };
+  assert.deepEqual([await site.announce({ plan }), await site.announce({ plan })], [info, routine]);
+});
+
+test('a paused run and the start that it has cost are one problem', async () => {
+  const site = new Site();
+  await site.refuse(['a'], { run: 'paused' }, 'pause');
+  await site.refuse(['missed']);
+  await site.refresh(7);
+  assert.deepEqual(
+    site.last.map(({ outcome }) => outcome),
+    ['still open: the scheduled run, rechecked a'],
+  );
+});
+
+test('no message follows a result only to end a problem', async () => {
+  const site = new Site();
+  site.problems = [buildProblem('unpatched', { machine: 'nas', vmid: 111 })];
+  await site.refresh();
+  site.problems = [buildProblem('unpatched')];
+  await site.call(async (filter) => {
+    const results = await filter.filterResult(message, manualRun, 'unfiltered');
+    site.problems = [];
+    return [...results, ...(await filter.listProblemMessages(message))];
+  });
+  assert.deepEqual(
+    site.last.map(({ facts }) => facts),
+    [[{ name: 'resolved', value: 'nas, not patched' }]],
+  );
+  assert.equal((await site.refresh(1)).length, 1);
+});
 
 test('a notice is no routine if it warns, or if its schedule asks for it', async () => {
   const site = new Site();

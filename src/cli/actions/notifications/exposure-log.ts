@@ -1,0 +1,69 @@
+/** Remembers which exposures and guests the receivers know of. The caller must hold the lock of the alerts. */
+import { z } from 'zod';
+import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
+import { readInventory } from '../../../engine/inventory/inventory-file.ts';
+import { readJsonFile } from '../../../engine/state-files/json-file.ts';
+import { isExplainedByProblem, type ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
+import type { MachineProblem } from '../../../model/records/open-problems.ts';
+import type { ExposureReport } from '../../../notifications/exposure-messages.ts';
+import { compareExposures, findNewGuests, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
+import type { Alert } from '../../../notifications/news-and-reminders.ts';
+import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
+import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
+
+const path = 'exposure-alerts.json';
+const fileSchema = z.object({
+  reported: z.array(reportedExposureSchema).readonly(),
+  knownVmids: z.array(z.number()).readonly().optional(),
+  refreshedAtMs: z.number(),
+});
+
+/** The hourly check reports only if the daily refresh has stayed away, because a fix usually becomes overdue at night. */
+const maxRefreshGapMs = 26 * 3_600_000;
+
+/** What the weekly reminder lists. */
+export interface OtherProblems {
+  readonly problems: readonly MachineProblem[];
+  readonly alerts: readonly Alert[];
+}
+
+function isExplainedBySchedule({ cause }: ExposureVerdict, alerts: readonly Alert[]): boolean {
+  return (cause === 'paused-run' || cause === 'not-started') && alerts.some(({ source }) => source === 'start' || source === 'pause');
+}
+
+function isExplained(verdict: ExposureVerdict, { problems, alerts }: OtherProblems): boolean {
+  return isExplainedByProblem(verdict, problems) || isExplainedBySchedule(verdict, alerts);
+}
+
+/** Losing this write only repeats a message. */
+async function save(store: StateStore, file: z.infer<typeof fileSchema>): Promise<void> {
+  await ignoreDiskFullError(store.write(path, `${JSON.stringify(file)}\n`, 'passing'));
+}
+
+/** Returns what is due, and stores it as reported. */
+export async function claimExposureReport(
+  store: StateStore,
+  readOthers: () => Promise<OtherProblems>,
+  occasion: ExposureOccasion,
+  nowMs: number,
+): Promise<(ExposureReport & { readonly cluster: string | undefined }) | undefined> {
+  const before = (await readJsonFile(store, path, fileSchema)) ?? { reported: [], refreshedAtMs: 0 };
+  const verdicts = await readExposureVerdicts(store);
+  const isEmpty = verdicts.length + before.reported.length === 0;
+  if (occasion === 'hourly' && (isEmpty || Math.abs(nowMs - before.refreshedAtMs) < maxRefreshGapMs)) return undefined;
+  const [others, stored] = [await readOthers(), await readInventory(store)];
+  const inventory = stored.known ? stored.value : undefined;
+  const { groups, ended, reported } = compareExposures(before.reported, verdicts, (verdict) => isExplained(verdict, others), nowMs);
+  const { uncovered = [], knownVmids = before.knownVmids } = inventory === undefined ? {} : findNewGuests(before.knownVmids, inventory);
+  await save(store, { reported, knownVmids, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
+  return { groups, ended, newGuests: uncovered, cluster: inventory?.cluster };
+}
+
+/** Counts a message about these alerts for the exposures that it explains, and returns the machines that it must name for that. */
+export async function claimExplainedExposures(store: StateStore, others: OtherProblems, nowMs: number): Promise<readonly string[]> {
+  const problems = others.problems.filter(({ machine }) => others.alerts.some(({ subject }) => subject === machine));
+  const explained = (await readExposureVerdicts(store)).filter((verdict) => isExplained(verdict, { ...others, problems }));
+  const before = explained.length === 0 ? undefined : await readJsonFile(store, path, fileSchema);
+  if (before !== undefined) await save(store, { ...before, reported: markAsReminded(before.reported, explained, nowMs) });
+  return [...new Set(explained.flatMap((verdict) => (isExplainedByProblem(verdict, problems) ? [] : verdict.machine)))];
+}

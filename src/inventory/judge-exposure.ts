@@ -1,0 +1,158 @@
+/** Applies the exposure rule to the stored inventory. It asks only this node's systemd, so it also works while the cluster cannot be read. */
+import { getNodeSettings } from '../config/node-settings.ts';
+import { hasNamedSchedules, listSchedules, type Schedule } from '../config/schedules.ts';
+import { exposurePath, readExposureFile, type ExposureFile } from '../engine/inventory/exposure-file.ts';
+import { readInventory } from '../engine/inventory/inventory-file.ts';
+import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
+import { getLocalShell, readTimerState, type ScheduleEnvironment } from '../engine/schedules/timer-state.ts';
+import { readClusterHoldFile } from '../engine/turn-permission/cluster-hold.ts';
+import { parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { listExposures } from '../model/inventory/exposure.ts';
+import { explainExposure, explainMissingRefresh } from '../model/inventory/exposure-advice.ts';
+import { graceWithoutRunMs, judgeExposures, type MachineSchedule } from '../model/inventory/exposure-rule.ts';
+import { exposureCauses, exposureLevels, findExposureVerdict, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
+import type { InventoryRow } from '../model/inventory/inventory.ts';
+import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
+import { findNextStartMs } from '../model/schedules/schedule-times.ts';
+import { toAdviceSteps } from '../model/text/advice-steps.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
+import { ignoreDiskFullError } from '../ports/store.ts';
+
+const maxSummaryLength = 400;
+/** The past starts of a timer with a drop-in are unknown. It is taken to fire at least monthly. */
+const maxUnknownIntervalMs = 35 * 86_400_000;
+const emptyFile: ExposureFile = { verdicts: [], excusedUntilMs: {}, timetable: '' };
+
+/**
+ * Stores and returns the verdicts.
+ *
+ * @param refresh - Is given if a full refresh has just been tried.
+ */
+export async function updateExposureVerdicts(
+  environment: ScheduleEnvironment,
+  refresh?: { readonly error?: string },
+): Promise<readonly ExposureVerdict[]> {
+  const { store, clock } = environment.ports;
+  const nowMs = clock.now();
+  const before = (await readExposureFile(store)) ?? emptyFile;
+  const failure =
+    refresh?.error === undefined ? undefined : { sinceMs: before.refreshFailure?.sinceMs ?? nowMs, why: toSingleLine(refresh.error, 200) };
+  const refreshFailure = refresh === undefined ? before.refreshFailure : failure;
+  const inventory = await readInventory(store);
+  const rows = inventory.known ? inventory.value.rows.filter((row) => listExposures(row, nowMs).length > 0) : [];
+  const judged = rows.length === 0 ? emptyFile : await judgeRows(rows, environment, { ...before, refreshFailure }, refresh !== undefined);
+  const after = { ...(inventory.known ? judged : judgeMissingInventory({ ...before, refreshFailure }, nowMs)), refreshFailure };
+  if (JSON.stringify(after) !== JSON.stringify(before)) await ignoreDiskFullError(store.write(exposurePath, `${JSON.stringify(after)}\n`));
+  return after.verdicts;
+}
+
+/** A lost inventory ends no exposure. */
+function judgeMissingInventory(before: ExposureFile, nowMs: number): ExposureFile {
+  const { sinceMs = nowMs, why } = before.refreshFailure ?? {};
+  if (nowMs - sinceMs < graceWithoutRunMs) return before;
+  const [summary, advice] = explainMissingRefresh(why);
+  const machine = 'this site';
+  const verdict: ExposureVerdict = { machine, level: 'overdue', cause: 'no-refresh', sinceMs, summary, steps: toAdviceSteps(advice) };
+  return { ...before, verdicts: [verdict, ...before.verdicts.filter((other) => other.machine !== machine)] };
+}
+
+async function judgeRows(
+  rows: readonly InventoryRow[],
+  environment: ScheduleEnvironment,
+  before: ExposureFile,
+  isRefresh: boolean,
+): Promise<ExposureFile> {
+  const { config, ports } = environment;
+  const nowMs = ports.clock.now();
+  const [timer, hold] = await Promise.all([readTimerState(environment), readClusterHoldFile(getLocalShell(environment))]);
+  // If systemd does not answer, a fix still becomes overdue after the run that the configuration asks for.
+  const isTimerOn = timer?.isActive ?? true;
+  const statuses = await readScheduleStatuses(environment, { isTimerOn, isServiceActive: true, hold });
+  const hasOtherTimes = timer?.hasOtherTimes === true && !hasNamedSchedules(config);
+  const schedules = listSchedules(config).map((schedule) => ({
+    ...schedule,
+    status: statuses.find(({ name }) => name === schedule.name),
+    findStartAfter: hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule),
+  }));
+  const timetable = JSON.stringify([isTimerOn, schedules.map(({ times, settings }) => [times, settings])]);
+  const judged = rows.flatMap((row) => {
+    const earlier = findExposureVerdict(before.verdicts, row);
+    const hasMissedRun = earlier?.level === 'overdue' && earlier.runAtMs !== undefined;
+    return judgeExposures(row, {
+      nowMs,
+      isTimerOn,
+      schedules: schedules.flatMap((schedule) => applyToMachine(schedule, row)),
+      isTimetableNew: before.timetable !== '' && before.timetable !== timetable && !hasMissedRun,
+      clusterHolds: hold === undefined ? [] : parseHoldPeriods(hold.text),
+      kernelSeriesDays: config.new_kernel_series_days,
+      leadDays: config.lead_days,
+      isRefresh,
+      isRefreshFailing: before.refreshFailure !== undefined,
+      excusedUntilMs: before.excusedUntilMs,
+    }).map((judgement) => ({ row, ...judgement }));
+  });
+  const verdicts = judged.map(({ row, ...judgement }): ExposureVerdict => {
+    const { level, cause, exposure, run } = judgement;
+    const [summary, advice] = explainExposure(judgement, row, { statuses, refreshError: before.refreshFailure?.why });
+    const text = { summary: toSingleLine(summary, maxSummaryLength), steps: toAdviceSteps(advice) };
+    return {
+      machine: row.title,
+      vmid: row.vmid,
+      level,
+      cause,
+      sinceMs: exposure.sinceMs,
+      runAtMs: hasOtherTimes ? undefined : run?.atMs,
+      ...text,
+    };
+  });
+  return {
+    verdicts: verdicts.sort(compareVerdicts),
+    excusedUntilMs: Object.fromEntries(judged.flatMap(({ excusedUntilMs }) => Object.entries(excusedUntilMs))),
+    timetable,
+  };
+}
+
+function compareVerdicts(a: ExposureVerdict, b: ExposureVerdict): number {
+  return (
+    exposureLevels.indexOf(a.level) - exposureLevels.indexOf(b.level) || exposureCauses.indexOf(a.cause) - exposureCauses.indexOf(b.cause)
+  );
+}
+
+/** Converting times is slow, and most machines have seen their fixes in the same minute. */
+function createStartFinder({ times, config }: Schedule): (ms: number) => number {
+  const startsMs = new Map<number, number>();
+  return (ms) => {
+    const minute = Math.floor(ms / 60_000);
+    const startMs = startsMs.get(minute) ?? findNextStartMs(times, config.time_zone, ms) ?? Infinity;
+    startsMs.set(minute, startMs);
+    return startMs;
+  };
+}
+
+function applyToMachine(
+  {
+    name,
+    settings,
+    config,
+    status,
+    findStartAfter,
+  }: Schedule & Pick<MachineSchedule, 'findStartAfter'> & { status: ScheduleStatus | undefined },
+  row: InventoryRow,
+): readonly MachineSchedule[] {
+  const installs = row.schedules?.includes(name) ?? true;
+  // A row lists only the schedules that install. The targets of one that only restarts are taken to include the machine.
+  if (!installs && (config.upgrade !== 'none' || settings?.stages?.includes(`${row.kind}s`) === false)) return [];
+  const { heldUpBy, notStarted, lastRun, resumesAtMs = Infinity, staleAtMs = 0, approval } = status ?? {};
+  const hasFailed = notStarted !== undefined || lastRun?.postponed !== undefined || lastRun?.outcome === 'refused';
+  return [
+    {
+      name,
+      installs,
+      restarts: (row.kind === 'node' ? getNodeSettings(config, row.name) : settings)?.reboot !== 'never',
+      findStartAfter,
+      approvedAtMs: approval?.atMs,
+      continuesAtMs: resumesAtMs <= staleAtMs ? resumesAtMs : undefined,
+      obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : 'paused-run',
+    },
+  ];
+}

@@ -1,0 +1,89 @@
+/** Says why a machine is exposed, and what ends that. */
+import { formatReleaseHoldHint, nodeHoldPath } from '../holds-and-freezes/holds-and-freezes.ts';
+import { withholdingTexts } from '../rejected-versions/rejection-text.ts';
+import { formatScheduleOption } from '../schedules/run-schedule.ts';
+import { describeHoldingRun, getHoldUpAdvice, type ScheduleStatus } from '../schedules/schedule-status.ts';
+import { posixQuote } from '../text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
+import type { Judgement } from './exposure-rule.ts';
+import { describeExposure } from './exposure-text.ts';
+import type { InventoryRow } from './inventory.ts';
+
+type Explanation = readonly [summary: string, advice: RichText];
+
+export interface SiteCauses {
+  readonly statuses: readonly ScheduleStatus[];
+  readonly refreshError?: string | undefined;
+}
+
+export function explainMissingRefresh(error: string | undefined): Explanation {
+  return error === undefined
+    ? ['the daily check for updates has stopped', rich`to turn it on: ${cmd`systemctl enable --now proxroll-updates.timer`}`]
+    : [`the daily check for updates keeps failing (${error})`, rich`to try it again: ${cmd`proxroll updates --refresh`}`];
+}
+
+export function explainExposure(
+  { exposure, cause, run, level }: Judgement,
+  row: InventoryRow,
+  { statuses, refreshError }: SiteCauses,
+): Explanation {
+  const what = describeExposure(exposure);
+  const target = posixQuote(`${row.vmid ?? row.name}`);
+  const schedule = run?.schedule.name;
+  const status = statuses.find(({ name }) => name === schedule);
+  const packages = ('packages' in exposure ? exposure.packages : []).map(posixQuote).join(' ');
+  const details = rich`for the details: ${cmd`proxroll updates ${target}`}`;
+  switch (cause) {
+    case 'timer-off':
+      return ['the timer is off, so no run starts', rich`to start it: ${cmd`systemctl enable --now proxroll.timer`}`];
+    case 'no-refresh':
+      return explainMissingRefresh(refreshError);
+    case 'cluster-hold':
+      return [`all scheduled runs are on hold${level === 'choice' ? ', with no end date' : ''}`, formatReleaseHoldHint(undefined, '')];
+    case 'machine-hold':
+      return [
+        `${row.hold?.node === undefined ? 'it' : `node ${row.hold.node}`} is on hold${level === 'choice' ? ', with no end date' : ''}`,
+        formatReleaseHoldHint(row.hold?.node ?? row.title, row.hold?.path ?? nodeHoldPath),
+      ];
+    case 'paused-run': {
+      const paused = status?.heldUpBy ?? statuses.find(({ heldUpBy }) => heldUpBy !== undefined)?.heldUpBy;
+      return paused === undefined ? [what, details] : [`patching waits for ${describeHoldingRun(paused)}`, getHoldUpAdvice(paused)];
+    }
+    case 'not-started': {
+      const obstacle = status?.notStarted?.findings[0] ?? status?.lastRun?.postponed;
+      return [
+        `the scheduled run has not done its work${obstacle === undefined ? '' : ` (${obstacle.headline})`}`,
+        obstacle?.advice || rich`to see why: ${cmd`proxroll check${formatScheduleOption(schedule)}`}`,
+      ];
+    }
+    case 'unscheduled':
+      return [`${what}, and no schedule covers it`, rich`add it to a schedule, or patch it now: ${cmd`proxroll run ${target}`}`];
+    case 'out-of-support':
+      return [what, 'upgrade it to a supported release'];
+    case 'package-hold':
+      return [what, rich`to release the hold, run on ${row.name}: ${cmd`apt-mark unhold ${packages}`}`];
+    case 'kernel-pin':
+      return [what, rich`to boot the newest kernel next time, run on ${row.name}: ${cmd`proxmox-boot-tool kernel unpin`}`];
+    case 'setting':
+      return [what, 'set "upgrade" to "security" or "full" for it'];
+    case 'manual-restart':
+      return [
+        what,
+        (exposure.kind === 'needs-restart' && exposure.manualRestartAdvice) ||
+          rich`to restart it: ${cmd`proxroll run --reboot-only ${target}`}`,
+      ];
+    case 'unreadable':
+      return [what, row.skipReason?.fix ?? details];
+    case 'rejected':
+    case 'withheld':
+      return exposure.kind === 'withheld'
+        ? [what, withholdingTexts[exposure.cause].describeRemedy(schedule)]
+        : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${packages}`}`];
+    case 'skipped':
+      return [`${what}, because runs skip it (${row.skipReason?.why})`, row.skipReason?.fix ?? details];
+    case 'none':
+      return level === 'overdue'
+        ? [`${what}, although a run was due, and proxroll does not know why`, rich`to patch it now: ${cmd`proxroll run ${target}`}`]
+        : [what, ''];
+  }
+}

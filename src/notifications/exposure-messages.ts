@@ -1,0 +1,135 @@
+/** Builds the notifications about missing security fixes, and about new guests that nothing patches. */
+import type { ExposureCause, ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
+import type { InventoryRow } from '../model/inventory/inventory.ts';
+import type { NotificationMessage } from '../model/notifications/message.ts';
+import type { Paragraph } from '../model/notifications/paragraph.ts';
+import { formatAdviceLine, type AdviceStep } from '../model/text/advice-steps.ts';
+import { formatDays, formatList } from '../model/text/format.ts';
+import { joinText } from '../model/text/rich-text.ts';
+import { getShortName } from '../report/status/problem-text.ts';
+import { capitalizeSentence } from '../report/terminal/text-layout.ts';
+import type { ExposureGroup, ExposureNews } from './exposure-news.ts';
+import { addNotificationFact } from './message-facts.ts';
+
+type Origin = Pick<NotificationMessage, 'cluster' | 'host' | 'atMs'>;
+
+export interface ExposureReport extends Pick<ExposureNews, 'groups' | 'ended'> {
+  readonly newGuests: readonly InventoryRow[];
+}
+
+const maxNamesInHeadline = 3;
+
+export function buildExposureNotifications(origin: Origin, { groups, ended, newGuests }: ExposureReport): readonly NotificationMessage[] {
+  return [
+    ...(ended.length === 0
+      ? []
+      : [
+          describeEnd(
+            origin,
+            ended.map(({ machine }) => machine),
+          ),
+        ]),
+    ...groups.map((group) => describeGroup(origin, group)),
+    ...(newGuests.length === 0
+      ? []
+      : [
+          describeNewGuests(
+            origin,
+            newGuests.map(({ title }) => title),
+          ),
+        ]),
+  ];
+}
+
+/** Lets a message about a schedule's problem name the machines that wait for that schedule. */
+export function addWaitingMachines(message: NotificationMessage, titles: readonly string[]): NotificationMessage {
+  if (titles.length === 0) return message;
+  const paragraph = nameMachines(titles, 'is waiting for security fixes', 'are waiting for security fixes');
+  const named = addNotificationFact(message, { name: formatList(titles), value: 'waiting for security fixes' });
+  return message.plain === undefined ? named : { ...named, plain: [...message.plain, paragraph] };
+}
+
+/** A subject and a push count many machines, and the mail names them all. */
+function nameMachines(titles: readonly string[], singular: string, plural: string): Paragraph {
+  const headline = `${formatList(titles.map(getShortName))} ${titles.length === 1 ? singular : plural}`;
+  const short =
+    titles.length > maxNamesInHeadline ? { headline: `${titles.length} machines ${plural}`, fullHeadline: headline } : { headline };
+  return { level: 'important', ...short };
+}
+
+/** Whoever gets the warnings of a run's result gets these messages too. */
+function buildMessage(origin: Origin, paragraph: Paragraph, facts: NotificationMessage['facts']): NotificationMessage {
+  const { headline: outcome, details = [], advice = [] } = paragraph;
+  const text = joinText([...details, ...advice.map((step) => formatAdviceLine([step]))], '\n');
+  const followsUp = [
+    { kind: 'finished', severity: 'warning' },
+    { kind: 'problems', severity: 'warning' },
+  ] as const;
+  return { ...origin, kind: 'problems', severity: 'info', outcome, text, facts, plain: [paragraph], followsUp };
+}
+
+function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup): NotificationMessage {
+  const [first] = verdicts;
+  const titles = verdicts.map(({ machine }) => machine);
+  const isAlike = verdicts.every(
+    ({ summary, steps }) => summary === first?.summary && JSON.stringify(steps) === JSON.stringify(first.steps),
+  );
+  const age = formatDays(origin.atMs - Math.min(...verdicts.map(({ sinceMs }) => sinceMs)));
+  const describe = ({ machine, summary }: ExposureVerdict): string =>
+    isAlike ? capitalizeSentence(summary) : `${getShortName(machine)}: ${summary}`;
+  const paragraph: Paragraph = {
+    ...nameMachines(titles, ...describeCondition(first?.cause, isReminder ? 'still ' : '')),
+    details: [
+      ...(first === undefined ? [] : [`${describe(first)}.`]),
+      ...(isReminder || first?.level === 'overdue' ? describeAge(first?.cause, age) : []),
+    ],
+    advice: toSentences(first?.steps ?? []),
+    members: [
+      ...(isAlike ? [] : verdicts.slice(1).map((verdict) => ({ headline: describe(verdict), advice: toSentences(verdict.steps) }))),
+      ...adviseSilence(first?.cause).map((headline) => ({ headline })),
+    ],
+  };
+  const facts = verdicts.map(({ machine, summary }) => ({ name: machine, value: summary }));
+  return { ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' };
+}
+
+function describeCondition(cause: ExposureCause | undefined, still: string): readonly [string, string] {
+  if (cause === 'out-of-support') return [`${still}runs a release without support`, `${still}run releases without support`];
+  if (cause === 'unreadable' || cause === 'no-refresh')
+    return [`${still}cannot be checked for security fixes`, `${still}cannot be checked for security fixes`];
+  return [`${still}lacks security fixes`, `${still}lack security fixes`];
+}
+
+function describeAge(cause: ExposureCause | undefined, age: string): readonly string[] {
+  if (cause === 'out-of-support') return [];
+  return [cause === 'unreadable' || cause === 'no-refresh' ? `This has lasted ${age}.` : `The oldest fix has waited ${age}.`];
+}
+
+function adviseSilence(cause: ExposureCause | undefined): readonly string[] {
+  if (cause === 'timer-off') return ['If you patch by hand, "proxroll hold --cluster --until DATE" stops these reminders'];
+  if (cause === 'cluster-hold' || cause === 'machine-hold') return ['To keep the hold without reminders, set it again with "--until DATE"'];
+  return cause === 'out-of-support' ? ['To keep such a machine without reminders, exclude it from patching'] : [];
+}
+
+function toSentences(steps: readonly AdviceStep[]): readonly AdviceStep[] {
+  return steps.map((step) => ({ ...step, text: `${capitalizeSentence(step.text)}${step.command === undefined ? '.' : ''}` }));
+}
+
+function describeEnd(origin: Origin, titles: readonly string[]): NotificationMessage {
+  const paragraph = nameMachines(titles, 'is no longer overdue for security fixes', 'are no longer overdue for security fixes');
+  const facts = titles.map((name) => ({ name, value: 'no longer overdue' }));
+  return { ...buildMessage(origin, { ...paragraph, level: 'success' }, facts), code: 'exposure' };
+}
+
+function describeNewGuests(origin: Origin, titles: readonly string[]): NotificationMessage {
+  const paragraph: Paragraph = {
+    ...nameMachines(titles, 'is new, and is not patched', 'are new, and are not patched'),
+    details: [`No entry in guests.patch covers ${titles.length === 1 ? 'it' : 'them'}.`, 'No reminder follows.'],
+    advice: [{ text: 'To see what to add to the configuration, run', command: 'proxroll guests' }],
+  };
+  return buildMessage(
+    origin,
+    paragraph,
+    titles.map((name) => ({ name, value: 'not enrolled' })),
+  );
+}

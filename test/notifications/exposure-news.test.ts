@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { addOverdueProblems, type ExposureVerdict } from '../../src/model/inventory/exposure-verdict.ts';
+import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
+import { toReadableNotification } from '../../src/model/notifications/layout.ts';
+import type { MachineProblem } from '../../src/model/records/open-problems.ts';
+import { buildExposureNotifications } from '../../src/notifications/exposure-messages.ts';
+import { compareExposures, findNewGuests, markAsReminded, type ReportedExposure } from '../../src/notifications/exposure-news.ts';
+
+const dayMs = 86_400_000;
+const steps = [{ text: 'to start it', command: 'systemctl enable --now proxroll.timer' }];
+const nas: ExposureVerdict = { machine: 'nas', level: 'overdue', cause: 'timer-off', sinceMs: 0, summary: 'the timer is off', steps };
+
+/** @param remindedUntil - Until this day, another problem has a reminder each week. */
+function listNews(days: number, listVerdicts: (day: number) => readonly ExposureVerdict[], remindedUntil = 0): readonly string[] {
+  let known: readonly ReportedExposure[] = [];
+  return Array.from({ length: days }, (_, day) => {
+    if (day % 7 === 4 && day <= remindedUntil) known = markAsReminded(known, listVerdicts(day), day * dayMs);
+    const { groups, ended, reported } = compareExposures(known, listVerdicts(day), () => remindedUntil > 0, day * dayMs);
+    known = reported;
+    return [...groups.map(({ verdicts }) => `${day} ${verdicts.map(({ machine }) => machine).join()}`), ...ended.map(() => `${day} end`)];
+  }).flat();
+}
+
+test('reports an overdue fix once, weekly and at its end, however its cause changes', () => {
+  assert.deepEqual(
+    listNews(30, (day) => (day < 16 ? [{ ...nas, cause: day < 3 ? 'none' : 'skipped' }] : [])),
+    ['0 nas', '7 nas', '14 nas', '16 end'],
+  );
+});
+
+test('gives the machines of one cause one reminder', () => {
+  assert.deepEqual(
+    listNews(12, (day) => (day < 2 ? [nas] : [nas, { ...nas, machine: 'pbs' }])),
+    ['0 nas', '2 nas,pbs', '9 nas,pbs'],
+  );
+});
+
+test('recalls a choice monthly, and does not report its end', () => {
+  assert.deepEqual(
+    listNews(99, (day) => (day < 70 ? [{ ...nas, level: 'choice', cause: 'cluster-hold' }] : [])),
+    ['3 nas', '33 nas', '63 nas'],
+  );
+});
+
+test('gives no all-clear for a fix that is only expected again', () => {
+  assert.deepEqual(
+    listNews(30, (day) => (day < 20 ? [{ ...nas, level: day < 2 ? 'overdue' : 'expected' }] : [])),
+    ['0 nas', '20 end'],
+  );
+});
+
+test('leaves an exposure to another problem only while that has reminders', () => {
+  assert.deepEqual(
+    listNews(30, () => [nas], 18),
+    ['27 nas'],
+  );
+  const problem: MachineProblem = { machine: 'nas', kind: 'unpatched', summary: '', steps: [], sinceMs: 0 };
+  const others: readonly MachineProblem[] = [problem, { ...problem, isUnwatched: true }, { ...problem, kind: 'copy' }];
+  assert.deepEqual(
+    others.map((other) => addOverdueProblems([other], [{ ...nas, cause: 'none' }]).length),
+    [1, 2, 2],
+  );
+});
+
+test('names forty machines in a mail, and counts them in a push', () => {
+  const verdicts = Array.from({ length: 40 }, (_, index) => ({ ...nas, machine: `ct ${100 + index} (web${index})` }));
+  const [message] = buildExposureNotifications(
+    { cluster: '', host: 'pve1', atMs: 8 * dayMs },
+    { groups: [{ verdicts, isReminder: false }], ended: [], newGuests: [] },
+  );
+  assert.ok(message);
+  assert.equal(String(toReadableNotification(message, 'mail').text).match(/web\d+/g)?.length, 40);
+  const { outcome, text } = toReadableNotification(message, 'push');
+  assert.equal(outcome, '40 machines lack security fixes');
+  assert.equal(
+    text,
+    'The timer is off. The oldest fix has waited 8 days. To start it:\n    systemctl enable --now proxroll.timer\nFor details, run:\n    proxroll status',
+  );
+});
+
+test('mentions a guest without an entry once, when it is new and runs', () => {
+  const patched: InventoryRow = { kind: 'guest', name: '', title: '', vmid: 100, enrolled: true, cveFixes: [] };
+  const bare: InventoryRow = { ...patched, vmid: 101, enrolled: false, exclusion: 'not-enrolled' };
+  const rows: InventoryRow[] = [patched, bare, { ...bare, vmid: 102, exclusion: 'excluded' }, { ...bare, vmid: 103, isStopped: true }];
+  assert.deepEqual(findNewGuests(undefined, { rows }), { uncovered: [], knownVmids: [100, 101, 102, 103] });
+  assert.deepEqual(findNewGuests([100, 200], { rows }), { uncovered: [bare], knownVmids: [100, 101, 102] });
+  assert.deepEqual(findNewGuests([100, 101], { rows }).uncovered, []);
+  assert.deepEqual(findNewGuests([100], { rows: [], guestListError: 'no answer' }).knownVmids, [100]);
+});
