@@ -123,6 +123,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   aptTrialQuery: () => [[]],
   nextBootInterfaceNameQuery: () => ['eno1'],
   rejectedKeysQuery: () => [{ path: '/etc/apt/keyrings/one.gpg' }],
+  isRepositoryGone: (text) => [text],
   isRepositoryOutage: (text) => [text],
   distroInfoQuery: () => ['debian'],
   glusterBricksQuery: () => ['gv0'],

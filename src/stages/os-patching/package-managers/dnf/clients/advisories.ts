@@ -6,9 +6,12 @@ import { isValidPackageChange } from '../../../../../model/text/untrusted-text.t
 
 const packagePattern = /^(\S{1,200})-(\d{1,9}:)?([^\s:-]{1,100}-[^\s:-]{1,100})\.[a-z]\w{1,15}$/;
 
+/** An exclude would hide the package's advisories. dnf 4 turns them off with `all`, and dnf 5 with `*`. */
+const options = ['-q', '--setopt=color=never', '--setopt=disable_excludes=all,*'];
+
 /** It covers older and newer versions of the installed packages, even locked ones. dnf 4 and 5 have the package in different columns. */
 export const dnfSecurityAdvisoriesQuery: Query<readonly SecurityFix[]> = textQuery(
-  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', '-q', '--setopt=color=never', 'updateinfo', 'list', '--all', '--security'),
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', ...options, 'updateinfo', 'list', '--all', '--security'),
   (text) =>
     nonEmptyLines(text)
       .flatMap((line) => line.split(/\s+/, 8))
