@@ -129,7 +129,7 @@ function describeReboot(
   );
   return [
     buildParagraph('important', `${node} is about to reboot`, [
-      why,
+      `a reboot is due (${why})`,
       locked.length === 0 ? 'the run continues by itself, so you need to do nothing' : '',
     ]),
     ...describeMachines('important', locked, 'will need you to unlock it', 'will need you to unlock them'),

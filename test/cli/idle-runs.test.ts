@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
 import { Exit } from '../../src/cli/errors/exit-codes.ts';
 import { SimulatedProgram } from './simulated-program.ts';
+import { getHeadline } from '../../src/model/notifications/layout.ts';
 
 const dayMs = 86_400_000;
 
@@ -20,7 +21,7 @@ async function createSite(config = '', patch = '{ type:ct: true }') {
   });
   program.startedByTimer = true;
   const sent: string[] = [];
-  program.onTold = (_receiver, { outcome }) => void sent.push(outcome);
+  program.onTold = (_receiver, message) => void sent.push(getHeadline(message));
   /** Returns the headlines of that night's messages. */
   const runNight = async (): Promise<readonly string[]> => {
     await program.clock.pass(dayMs);
@@ -52,9 +53,9 @@ test('reports a lasting fault once a week, and a new, ended or returning one at 
   for (let night = 0; night < 8; night++) counts.push((await runNight()).length);
   assert.deepEqual(counts, [1, 0, 0, 0, 0, 0, 0, 1]);
   rename(111, 'docs');
-  assert.match((await runNight()).join(), /^ct 111 \(docs\) not patched: /);
+  assert.match((await runNight()).join(), /^docs was not patched$/);
   rename(111, 'wiki');
-  assert.deepEqual(await runNight(), ['resolved: ct 111 (docs), formerly "not patched"']);
+  assert.deepEqual(await runNight(), ['docs is no longer kept from being patched']);
   rename(111, 'docs');
   assert.equal((await runNight()).length, 1);
 });

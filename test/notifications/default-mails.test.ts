@@ -37,6 +37,7 @@ const finished: NotificationMessage = {
   outcome: '3 nodes patched',
   text: '',
   facts: [],
+  plain: [{ level: 'success', headline: '3 nodes were patched' }],
 };
 const buildMail = (hasPage: boolean) =>
   buildEmail({ to: ['root'] }, addNotificationLinks(finished, 'https://pve.example.org:8006', hasPage));
@@ -46,7 +47,7 @@ test('links to the report in both parts of the mail if the web UI is on', () => 
   assert.deepEqual(
     text.split('\n').filter((line) => line.includes('https://')),
     [
-      'report: https://pve.example.org:8016/runs/20260301-0400-3fa9',
+      'See the report: https://pve.example.org:8016/runs/20260301-0400-3fa9',
       'Shell on pve1: https://pve.example.org:8006/#v1:0:=node%2Fpve1:4:=jsconsole',
     ],
   );
@@ -55,6 +56,6 @@ test('links to the report in both parts of the mail if the web UI is on', () => 
 
 test('gives the command that prints the report if the web UI is off', () => {
   const { text } = buildMail(false);
-  assert.match(text, /^report: on pve1:\n {4}proxroll report 20260301-0400-3fa9$/m);
+  assert.match(text, /on pve1 .* For details, run:\n {4}proxroll report 20260301-0400-3fa9$/m);
   assert.doesNotMatch(text, /:8016/);
 });

@@ -61,7 +61,7 @@ test('root gets one mail about a restart that waits for reboot: never', async ()
   await passNight(3);
   publish('libssl3t64');
   await passNight(4);
-  assert.deepEqual(listSubjects(), ['ct 110 (db): a restart is due']);
+  assert.deepEqual(listSubjects(), ['db still needs a restart']);
 });
 
 test('a guest that ignores its shutdown every night is one error', async () => {
@@ -69,7 +69,7 @@ test('a guest that ignores its shutdown every night is one error', async () => {
   const { passNight, publish, listSubjects } = await createSite({ guests }, `${nightly}\nguests.patch: { wiki: { snapshot: true } }`);
   publish('libc6');
   for (const day of [2, 3, 4]) await passNight(day);
-  assert.deepEqual(listSubjects(), ['ct 110 (wiki) failed (only type:ct)']);
+  assert.deepEqual(listSubjects(), ['wiki may need repair after its update']);
 });
 
 test('an error arrives once mail works again, and has its commands on their own lines, as its reminder does', async () => {
@@ -83,11 +83,14 @@ test('an error arrives once mail works again, and has its commands on their own 
   await program.calls(['notify', 'plan']);
   assert.equal(mails.length, 1);
   await refresh(9);
-  assert.deepEqual(listSubjects(), ['ct 110 (apps) failed (only type:ct), 1 warning', 'still open: ct 110 (apps), update failed']);
+  assert.deepEqual(listSubjects(), [
+    'apps has an update that did not succeed (delayed message)',
+    'apps has an update that did not succeed (reminder after 7 days)',
+  ]);
   for (const { text, html } of mails) {
-    assert.match(text, /:\n {4}pct rollback 110 [\w-]+\n {2}\S/);
+    assert.match(text, /:\n {4}proxroll (report \S+|status)\n/);
     assert.doesNotMatch(text, /\S +pct (rollback|delsnapshot)/);
-    assert.match(html, /<pre [^>]+>pct rollback 110 [\w-]+<\/pre><div>/);
+    assert.match(html, /<pre [^>]+>proxroll (report \S+|status)<\/pre>/);
   }
 });
 
@@ -101,10 +104,10 @@ test('a reminder calls a node offline only while it is', async () => {
   world.boot.reboot(world.node('pve3'), 'poweroff');
   await passNight(2);
   await refresh(9);
-  assert.match(listSubjects()[1] ?? '', /^still open: schedule monthly, not started: .*pve3/);
+  assert.match(listSubjects()[1] ?? '', /^Schedule monthly still cannot start, because pve3 is offline/);
   world.nodeCameUp('pve3');
   await refresh(16);
-  assert.deepEqual(listSubjects().slice(2), ['still open: schedule monthly, has not made up for a missed start']);
+  assert.deepEqual(listSubjects().slice(2), ['Schedule monthly has not made up for a missed start (reminder after 14 days)']);
   assert.doesNotMatch(mails[2]?.text ?? '', /pve3|delnode/);
 });
 
@@ -139,7 +142,7 @@ test('a reminder does not quote the repository error of a guest that can no long
   assert.match(mails[0]?.text ?? '', /EXPKEYSIG/);
   program.world.guest(110).status = 'stopped';
   await refresh(9);
-  assert.match(mails[1]?.text.replaceAll(/\s+/g, ' ') ?? '', /broken repository.*could not be checked again/);
+  assert.match(mails[1]?.text.replaceAll(/\s+/g, ' ') ?? '', /broken package repository.*could not be checked again/);
   assert.doesNotMatch(mails[1]?.text ?? '', /EXPKEYSIG/);
 });
 
@@ -152,11 +155,11 @@ test('the reminders of a start without approval end once a plan is approved', as
   await refresh(9);
   await program.calls(['approve', '--yes', '--schedule', 'monthly']);
   await refresh(16);
-  assert.deepEqual(listSubjects().slice(1), ['still open: schedule monthly, not started: no plan is approved']);
+  assert.deepEqual(listSubjects().slice(1), ['Schedule monthly still cannot start, because no plan is approved (reminder after 7 days)']);
 });
 
 test('a guest that misses its backup storage while a node is known to be off waits for the reminder', async () => {
-  const { program, passNight, refresh, publish, listSubjects } = await createSite(
+  const { program, mails, passNight, refresh, publish, listSubjects } = await createSite(
     {
       nodes: { pve1: {}, pve2: {}, pve3: {} },
       storages: {
@@ -173,7 +176,7 @@ test('a guest that misses its backup storage while a node is known to be off wai
   await passNight(3);
   assert.deepEqual(listSubjects().slice(1), []);
   await refresh(9);
-  assert.match(listSubjects()[1] ?? '', /^still open: 2 problems of ct 111.* and ct 110 \(wiki\)$/);
+  assert.match(mails[1]?.text ?? '', /^nas was not patched \(reminder[^]*\nwiki was not patched \(reminder/);
 });
 
 test('a tag that loses its last guest is an open problem of its schedule, unlike one that never had any', async () => {
@@ -186,10 +189,7 @@ test('a tag that loses its last guest is an open problem of its schedule, unlike
   for (const day of [3, 4, 5]) await passNight(day);
   Object.assign(program.world.guest(111), { tags: ['web'] }).applyPendingConfig();
   await passNight(6);
-  assert.deepEqual(listSubjects(), [
-    'target tag:web not patched: no guest matches the target tag:web',
-    'resolved: target tag:web, formerly "not patched"',
-  ]);
+  assert.deepEqual(listSubjects(), ['target tag:web was not patched', 'target tag:web is no longer kept from being patched']);
 });
 
 test('a failing package script is one error', async () => {
@@ -200,5 +200,5 @@ test('a failing package script is one error', async () => {
   await passNight(2);
   await refresh(2);
   await passNight(3);
-  assert.deepEqual(listSubjects(), ['ct 110 (wiki) failed (only type:ct)']);
+  assert.deepEqual(listSubjects(), ['wiki may need repair after its update']);
 });

@@ -1,15 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildDiscordRequest } from '../../src/clients/notifications/discord.ts';
-import { buildNtfyRequest } from '../../src/clients/notifications/ntfy.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { formatPlainTextBody, formatNotificationSubject } from '../../src/model/notifications/message.ts';
+import { getPushPriority, formatPlainTextBody, formatNotificationSubject } from '../../src/model/notifications/message.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
 import { buildRunBlockedNotification, buildNodeDownNotification } from '../../src/notifications/run-messages.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { buildMessages } from './message-fixtures.ts';
-import { at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+import { began, at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+import { buildNotificationRequest } from '../../src/notifications/delivery.ts';
+import { getHeadline, toReadableNotification } from '../../src/model/notifications/layout.ts';
+import { describePause } from '../../src/notifications/plain/pause.ts';
+import { describeResult } from '../../src/notifications/plain/result.ts';
 
 function received(reported: readonly TimedEvent[]): readonly string[] {
   return buildMessages(reported).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);
@@ -114,20 +116,23 @@ test('fits hundreds of guests into phone and chat messages, and names each in th
   assert.ok(reboot !== undefined);
   const base = { name: 'x', severity: 'info', about: [] } as const;
   const ntfy = createSimNtfy();
-  assert.equal(ntfy.answer(buildNtfyRequest({ ...base, kind: 'ntfy', server: 'https://n.example', topic: 't' }, reboot), 0).status, 200);
+  assert.equal(
+    ntfy.answer(buildNotificationRequest({ ...base, kind: 'ntfy', server: 'https://n.example', topic: 't' }, reboot), 0).status,
+    200,
+  );
   const discord = createSimDiscord('/api/webhooks/1/T');
   assert.equal(
-    discord.answer(buildDiscordRequest({ ...base, kind: 'discord', url: 'https://d.example/api/webhooks/1/T' }, reboot), 0).status,
+    discord.answer(buildNotificationRequest({ ...base, kind: 'discord', url: 'https://d.example/api/webhooks/1/T' }, reboot), 0).status,
     200,
   );
   for (const text of [ntfy.kept[0]?.text ?? '', JSON.stringify(discord.kept[0]?.body)]) {
-    assert.match(text, /301 guests on pve3/);
-    assert.match(text, /down during the reboot.*vm 108 \(license\)/);
+    assert.match(text, /and 299 others run on other nodes/);
+    assert.match(text, /license will be down during the reboot/);
     assert.doesNotMatch(text, /…/);
   }
   assert.ok((ntfy.kept[0]?.text.length ?? 0) < 600);
   const { text, html } = buildEmail({ to: ['root'] }, reboot);
-  for (const letter of [text, html]) assert.ok(letter.includes('vm 1299 (a-guest-with-a-long-name-299) is away from pve2, on pve3'));
+  for (const letter of [text, html]) assert.ok(letter.includes('a-guest-with-a-long-name-299'));
 });
 
 test('notifies again when a postponed reboot goes ahead', () => {
@@ -236,22 +241,47 @@ test('starts a mail subject with the outcome, names the cluster, and keeps HTML 
   assert.ok(message !== undefined);
   const letter = buildEmail(
     { to: ['root'] },
-    { ...message, facts: [...message.facts, { name: 'odd <b>', value: 'a & "b"' }], atMs: at(1520) },
+    { ...message, plain: [...(message.plain ?? []), { level: 'important', headline: 'odd <b>', details: ['a & "b"'] }], atMs: at(1520) },
   );
-  assert.equal(letter.subject, 'paused: pve2 has not rejoined the cluster (homelab) [proxroll]');
+  assert.equal(letter.subject, 'pve2 has not rejoined the cluster, so patching waits for you (homelab) [proxroll]');
   assert.equal(letter.from, 'proxroll <root@pve1>');
-  assert.match(letter.html, /odd &lt;b&gt;<\/b><div>a &amp; &quot;b&quot;</);
+  assert.match(letter.html, /odd &lt;b&gt;\.<\/b> a &amp; &quot;b&quot; </);
   // Nothing is loaded from elsewhere, and nothing runs.
   assert.doesNotMatch(letter.html, /<script|<img|<link|url\(|href=/);
   const toWords = (text: string): string => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/[\s;,]+/g, ' ');
-  for (const { value } of message.facts) {
-    assert.ok(toWords(letter.text).includes(toWords(String(value))), String(value));
-    assert.ok(toWords(letter.html).includes(toWords(String(value))), String(value));
-  }
+  assert.match(letter.text, /Look at the console of pve2, then:\n {4}proxroll resume\n[^]*still in place\.[^]* {4}proxroll changes\n/);
+  for (const line of letter.text.split('\n').filter((one) => !one.startsWith('odd')))
+    assert.ok(toWords(letter.html).includes(toWords(line)), line);
 });
 
 test('prevents header injection through a line break', () => {
   const [message] = buildMessages(untilFinished);
   assert.ok(message !== undefined);
-  assert.doesNotMatch(buildEmail({ to: ['root'] }, { ...message, outcome: 'x\r\nBcc: someone@example.org' }).subject, /[\r\n]/);
+  assert.doesNotMatch(
+    buildEmail({ to: ['root'] }, { ...message, plain: [{ level: 'urgent', headline: 'x\r\nBcc: someone@example.org' }] }).subject,
+    /[\r\n]/,
+  );
+});
+
+for (const [code, awaitsLateNode, headline, priority] of [
+  ['upgrade.failed', false, 'pve2 is stuck, so patching waits for you', 'top'],
+  ['reboot.deadline', true, 'pve2 is stuck', 'top'],
+  ['window.closed', false, 'Patching is paused until the next maintenance window', 'normal'],
+] as const)
+  test(`heads the pause ${code} with "${headline}"`, () => {
+    const events: readonly TimedEvent[] = [began, [9, { type: 'run.paused', code, headline: 'pve2 is stuck', evidence: '', advice: '' }]];
+    const message = { ...(buildMessages(events).at(-1) ?? assert.fail()), plain: describePause(toRunState(events), awaitsLateNode) };
+    assert.deepEqual([getHeadline(message), getPushPriority(message)], [headline, priority]);
+  });
+
+test('keeps a lock, a temporary change and a cut-off transfer in a push', () => {
+  const warning = { subject: 'vm 120 (nas)', advice: '', atMs: 0 };
+  const warnings = [
+    { ...warning, headline: 'it has an encrypted disk', needsUnlock: true },
+    { ...warning, headline: 'its restart has cut off a transfer' },
+  ] as const;
+  const plain = describeResult({ ...toRunState(untilFinished), warnings, temporaryChanges: [{ kind: 'noout', node: 'pve2' }] }, []);
+  const { outcome, text } = toReadableNotification({ ...(buildMessages(untilFinished).at(-1) ?? assert.fail()), plain }, 'push');
+  assert.equal(outcome, 'nas needs you to unlock it');
+  assert.match(String(text), /You must undo 1 temporary change by hand\.[^]*On nas, its restart has cut off a transfer\./);
 });

@@ -434,10 +434,10 @@ describe('the sendmail of the node', () => {
     const letter = await letterWith(message, page);
     assert.match(letter, /^Content-Disposition: attachment; filename=proxroll-20261122-0400-3fa9\.html$/m);
     assert.ok(letter.replaceAll('\n', '').includes(Buffer.from(page).toString('base64')));
-    assert.match(letter.replaceAll(/=\n/g, ''), /the report is attached/);
+    assert.match(letter.replaceAll(/=\n/g, ''), /The report is attached/);
     const large = await letterWith(message, 'x'.repeat(5 * 1024 ** 2 + 1));
     assert.doesNotMatch(large, /attachment/);
-    assert.match(large.replaceAll(/=\n/g, ''), /the report is too large to attach \(5 MiB\)/);
+    assert.match(large.replaceAll(/=\n/g, ''), /The report is too large to attach \(5 MiB\)/);
     assert.doesNotMatch(await letterWith(message, undefined), /attach/);
     assert.doesNotMatch(await letterWith({ ...message, kind: 'reboot' }, page), /attach/);
   });

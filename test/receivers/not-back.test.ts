@@ -70,14 +70,14 @@ test(
     for (const { kept } of [discord, ntfy, gotify])
       assert.deepEqual(
         kept.map(({ title }) => title),
-        ['pve1 is not back (homelab)'],
+        ['pve1 is not back from its reboot (homelab)'],
       );
     const asked = services[3]?.asked[0];
     assert.deepEqual([asked?.method, asked?.headers?.['x-key'], asked?.body], ['PUT', 'a"b\\c', '@pve3 says\n\t"pve1 is not back"']);
     const [letter] = smtp.letters;
     assert.deepEqual(letter?.to, ['admin@example.org']);
-    assert.match(letter?.text ?? '', /^Subject: pve1 is not back \(homelab\) \[proxroll\]/m);
-    assert.match(letter?.text ?? '', /temporary change: pve2 is in HA maintenance/);
+    assert.match(letter?.text ?? '', /^Subject: pve1 is not back from its reboot \(homelab\) \[proxroll\]/m);
+    assert.match(letter?.text.replaceAll(/=\r?\n/g, '') ?? '', /pve2 is in HA maintenance/);
     await Promise.all([...services, smtp].map((one) => one.close()));
   },
 );

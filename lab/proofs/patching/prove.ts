@@ -118,7 +118,10 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRe
       cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== 1).map(({ name }) => name),
     ),
     ...(await verifyGuestAgentsInstalled(selectedCases, world, getSystem, runInGuest)),
-    createVerdict('root has a mail that names the guest that failed', /\(mail\).* failed/.test(subjects) ? [] : [subjects]),
+    createVerdict(
+      'root has a mail that names the guest that failed',
+      /Subject: mail (is|has|may|needs|was rolled back) /.test(subjects) ? [] : [subjects],
+    ),
     listingVerdict,
     ...containment.verdicts,
     ...(await verifyGuest(getSystem(unconfiguredGuest.vmid), { release: 'v1', boots: 1 }, runInGuest)),

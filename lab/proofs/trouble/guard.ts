@@ -73,11 +73,12 @@ export async function proveGuard(plan: FaultProofOptions): Promise<readonly Verd
   const ending = await resumeUntilFinished(fixture, skipRepair);
   const evidence = await gatherAndPrintEvidence(fixture, startedMs);
   const messages = verifyNotificationsReceived(receivers, [
-    [/^started: 1 node \(lab\)$/],
+    // The webhook gets the first wording, and the phones get the second.
+    [/^(started: 1 node|Work on 1 node has started) \(lab\)$/],
     [/^pve1 is about to reboot \(lab\)$/],
     // Each peer sends its own alert, because it cannot know whether the other one is up.
-    ...peers.map(() => [/^pve1 is not back \(lab\)$/]),
-    [/^1 node patched, pve2 and pve3 skipped \(lab\)$/],
+    ...peers.map(() => [/^pve1 is not back( from its reboot)? \(lab\)$/]),
+    [/^(1 node patched, pve2 and pve3 skipped|pve1 was patched) \(lab\)$/],
   ]);
   await processes.stop();
   return [

@@ -77,12 +77,14 @@ export function toReadableNotification(message: NotificationMessage, form: 'mail
   return { ...titled, text: formatPushBody(message, maxPushWords - countWords(formatNotificationSubject(titled))) || `${titled.outcome}.` };
 }
 
+/** The order in which pieces get their room. A consequence is the last of several details, such as the data that a rollback has cost. */
+const ranks = { headline: 1, firstAdvice: 2, consequence: 3, success: 4, detail: 5, advice: 6, minorHeadline: 7, minorRest: 8 } as const;
+
 /** A push has all of a piece or nothing of it, because half of some advice may be wrong advice. */
 interface Piece {
   readonly paragraph: Paragraph;
   readonly role: 'headline' | 'detail' | 'advice';
   readonly parts: readonly TextPart[];
-  /** A lower rank gets its room first. */
   readonly rank: number;
 }
 
@@ -115,13 +117,21 @@ function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
   const { level, headline, details = [], advice = [] } = paragraph;
   const isMain = index === 0 || needsAttention(paragraph);
   const pieces: readonly Omit<Piece, 'paragraph'>[] = [
-    { role: 'headline', parts: toParts(index === 0 ? [] : [`${headline}.`], []), rank: isMain ? 1 : level === 'success' ? 6 : 7 },
+    {
+      role: 'headline',
+      parts: toParts(index === 0 ? [] : [`${headline}.`], []),
+      rank: isMain ? ranks.headline : level === 'success' ? ranks.success : ranks.minorHeadline,
+    },
     ...details.map((text, position) => ({
       role: 'detail' as const,
       parts: toParts([text], []),
-      rank: !isMain ? 8 : position > 0 && position === details.length - 1 ? 3 : 4,
+      rank: !isMain ? ranks.minorRest : position > 0 && position === details.length - 1 ? ranks.consequence : ranks.detail,
     })),
-    { role: 'advice', parts: toParts([], advice), rank: index === 0 || level === 'urgent' ? 2 : isMain ? 5 : 8 },
+    {
+      role: 'advice',
+      parts: toParts([], advice),
+      rank: index === 0 || level === 'urgent' ? ranks.firstAdvice : isMain ? ranks.advice : ranks.minorRest,
+    },
   ];
   return pieces.flatMap((piece) => (piece.parts.length === 0 ? [] : { ...piece, paragraph }));
 }

@@ -112,10 +112,11 @@ test('notifies receivers of failed starts that the timer found a paused run, and
   );
 });
 
-test('notifies of a pause even when the service then exits with an error', () => {
-  const { outward, told } = reporting();
+test('notifies of a pause even when the service then exits with an error', async () => {
+  const { clock, outward, told } = reporting();
   hears(outward, pausedThen.slice(0, -1));
   outward.onError(new Error('no space left on device'), true);
+  await clock.drive(outward.waitForPending());
   assert.deepEqual(
     told.map(({ kind }) => kind),
     ['started', 'paused', 'failed'],
@@ -134,7 +135,7 @@ const audiences: readonly [title: string, events: readonly TimedEvent[], notifie
   ['drained a node', [...untilReboot, pausing('node.drained'), resuming], ['drains']],
 ];
 for (const [title, events, notified] of audiences)
-  test(`sends the finish of a run that ${title} to: ${notified.join(', ') || 'no receiver that filters it out'}`, () => {
+  test(`sends the finish of a run that ${title} to: ${notified.join(', ') || 'no receiver that filters it out'}`, async () => {
     const receivers = {
       warnings: { severity: 'warning', about: [] },
       errors: { severity: 'error', about: [] },
@@ -142,9 +143,10 @@ for (const [title, events, notified] of audiences)
       drains: { severity: 'info', about: ['drained'] },
       reboots: { severity: 'info', about: ['reboot'] },
     } as const;
-    const { outward, told } = reporting();
+    const { clock, outward, told } = reporting();
     const reverting = toRunState(events).temporaryChanges.map((change): TimedEvent => [800, { type: 'change.reverted', change }]);
     hears(outward, [...events, ...reverting, finishing]);
+    await clock.drive(outward.waitForPending());
     const last = told.at(-1) ?? assert.fail();
     assert.deepEqual([last.kind, last.severity, last.runOutcome], ['finished', 'info', 'finished']);
     assert.deepEqual(
@@ -153,19 +155,21 @@ for (const [title, events, notified] of audiences)
     );
   });
 
-test('sends a pause that a cancellation overtakes before the cancellation', () => {
-  const { outward, told } = reporting();
+test('sends a pause that a cancellation overtakes before the cancellation', async () => {
+  const { clock, outward, told } = reporting();
   const state = hears(outward, [...pausedThen, [610, { type: 'run.abandoned', outstanding: [] }]]);
   outward.onEnd({ kind: 'abandoned', state });
+  await clock.drive(outward.waitForPending());
   assert.deepEqual(
     told.map(({ runOutcome }) => runOutcome).filter((outcome) => outcome !== undefined),
     ['paused', 'cancelled'],
   );
 });
 
-test('announces the end of a paused run that is refused when it resumes', () => {
-  const { outward, told } = reporting();
+test('announces the end of a paused run that is refused when it resumes', async () => {
+  const { clock, outward, told } = reporting();
   hears(outward, [...pausedThen, resuming, [710, { type: 'run.abandoned', outstanding: [], refused: 'the cluster is on hold' }]]);
+  await clock.drive(outward.waitForPending());
   assert.deepEqual(
     [told.at(-1)?.runOutcome, told.at(-1)?.outcome],
     ['refused', 'refused: the cluster is on hold, temporary changes undone'],
