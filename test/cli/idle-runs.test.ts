@@ -39,10 +39,10 @@ test('sends nothing for a scheduled run with nothing to do, but reports a manual
   const { program, runNight, publishUpdate } = await createSite();
   assert.deepEqual(await runNight(), []);
   publishUpdate(110);
-  assert.deepEqual(await runNight(), ['started: 1 guest', '1 guest patched']);
+  assert.deepEqual(await runNight(), ['Work on 1 guest has started', 'shop was patched']);
   assert.deepEqual(await runNight(), []);
   program.startedByTimer = false;
-  assert.deepEqual(await runNight(), ['nothing to do']);
+  assert.deepEqual(await runNight(), ['The run had nothing to install']);
 });
 
 test('reports a lasting fault once a week, and a new, ended or returning one at once', async () => {
@@ -64,7 +64,7 @@ test('does not repeat the warning of a run that has patched something', async ()
   const { program, runNight, publishUpdate } = await createSite();
   program.world.guest(111).status = 'stopped';
   publishUpdate(110);
-  assert.equal((await runNight()).at(-1), '1 guest patched, ct 111 (wiki) skipped');
+  assert.equal((await runNight()).at(-1), 'shop was patched');
   assert.deepEqual(await runNight(), []);
 });
 

@@ -5,6 +5,7 @@ import type { GuestSpec, OsSpec, WorldSpec } from '../../sim/world/spec.ts';
 import { formatPlainTextBody } from '../../src/model/notifications/message.ts';
 import { TimerSite } from './timer-site.ts';
 import { toSimPendingPackage } from '../../sim/packages/apt-state.ts';
+import { getHeadline } from '../../src/model/notifications/layout.ts';
 
 const [oldKernel, newKernel] = ['6.12.48+deb13-amd64', '6.12.57+deb13-amd64'];
 const libc = { name: 'libc6', from: '2.41-12', to: '2.41-13' };
@@ -36,7 +37,7 @@ async function createSite(inside: OsSpec, guest: Partial<GuestSpec> = {}, world:
 
 /** Returns the severity of each result whose subject asks to unlock something now. */
 function listUnlockResults({ messages }: TimerSite): readonly string[] {
-  return messages.filter(({ outcome }) => /^(pve1|ct 110 \(app\)): somebody must unlock/.test(outcome)).map(({ severity }) => severity);
+  return messages.filter((message) => /^(pve1|app) needs you to unlock it$/.test(getHeadline(message))).map(({ severity }) => severity);
 }
 
 test('each reboot of its node reminds the owner to unlock a secret store', async () => {

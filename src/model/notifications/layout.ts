@@ -10,7 +10,8 @@ import { needsAttention, sortParagraphs, type Paragraph, type Statement } from '
 
 /** This includes the title. */
 const maxPushWords = 60;
-const maxHeadlineWords = 25;
+/** A sentence that quotes a program's output can have any length. */
+const maxSentenceWords = 25;
 
 export interface MailBlock {
   /** It is empty if the subject has said it. */
@@ -20,8 +21,12 @@ export interface MailBlock {
 }
 
 export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
-  const words = toSingleLine(sortParagraphs(plain)[0]?.headline ?? outcome).split(' ');
-  return `${words.slice(0, maxHeadlineWords).join(' ')}${words.length > maxHeadlineWords ? '…' : ''}`;
+  return limitWords(sortParagraphs(plain)[0]?.headline ?? outcome);
+}
+
+function limitWords(sentence: string): string {
+  const words = toSingleLine(sentence).split(' ');
+  return `${words.slice(0, maxSentenceWords).join(' ')}${words.length > maxSentenceWords ? '…' : ''}`;
 }
 
 export function listMailBlocks(message: NotificationMessage): readonly MailBlock[] {
@@ -119,12 +124,12 @@ function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
   const pieces: readonly Omit<Piece, 'paragraph'>[] = [
     {
       role: 'headline',
-      parts: toParts(index === 0 ? [] : [`${headline}.`], []),
+      parts: toParts(index === 0 ? [] : [limitWords(`${headline}.`)], []),
       rank: isMain ? ranks.headline : level === 'success' ? ranks.success : ranks.minorHeadline,
     },
     ...details.map((text, position) => ({
       role: 'detail' as const,
-      parts: toParts([text], []),
+      parts: toParts([limitWords(text)], []),
       rank: !isMain ? ranks.minorRest : position > 0 && position === details.length - 1 ? ranks.consequence : ranks.detail,
     })),
     {

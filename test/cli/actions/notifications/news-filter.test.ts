@@ -160,13 +160,10 @@ for (const [what, state, expected] of knownFailureCases)
 test('names the news in the subject of a result', async () => {
   const site = new Site();
   site.problems = [buildProblem('unpatched'), buildProblem('copy', { run: 'earlier' })];
-  assert.deepEqual(await site.finish(), [
-    'warning: ct 110 (wiki) not patched: the disk is full',
-    'warning: new: ct 110 (wiki), copy not deleted',
-  ]);
+  assert.deepEqual(await site.finish(), ['warning: wiki was not patched', 'warning: new: ct 110 (wiki), copy not deleted']);
   site.problems = [buildProblem('copy')];
   assert.deepEqual(await site.finish({ ...withTurn(), schedule: monthly }), [
-    'info: resolved: ct 110 (wiki); remaining: ct 110 (wiki), copy not deleted; outcome',
+    'info: wiki is no longer kept from being patched, but has another problem',
   ]);
   site.problems = [];
   assert.deepEqual(await site.finish(), ['info: resolved: ct 110 (wiki), formerly "copy not deleted"']);
@@ -181,7 +178,7 @@ test('sends a result that somebody waits for, and none twice', async () => {
     await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly, ...withWarnings('a') }, 'unfiltered')),
     error,
   );
-  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: ct 110 (wiki): a']);
+  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: On wiki, a']);
   const run = (filter: NewsFilter) =>
     filter.filterStart(message, upgradePlan).then(() => filter.filterResult(message, timerRun, 'if-news'));
   assert.deepEqual(await site.call(run), routine);
@@ -189,16 +186,16 @@ test('sends a result that somebody waits for, and none twice', async () => {
 
 test('recognises a warning by its machine and step, whatever its text', async () => {
   const site = new Site();
-  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: ct 110 (wiki): a']);
+  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: On wiki, a']);
   await site.finish({ schedule: monthly });
   await site.call((filter) => filter.filterResult(message, { ...manualRun, schedule: nightly }, 'unfiltered'));
   assert.deepEqual(await site.finish(withWarnings('b')), []);
-  assert.deepEqual(await site.finish(withWarnings('b', 'c')), ['warning: ct 110 (wiki): c']);
-  assert.deepEqual(await site.finish({ ...withWarnings('b'), ...withSteps(['snapshot']) }), ['warning: ct 110 (wiki): b']);
-  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: ct 110 (wiki): a']);
+  assert.deepEqual(await site.finish(withWarnings('b', 'c')), ['warning: On wiki, c']);
+  assert.deepEqual(await site.finish({ ...withWarnings('b'), ...withSteps(['snapshot']) }), ['warning: On wiki, b']);
+  assert.deepEqual(await site.finish(withWarnings('a')), ['warning: On wiki, a']);
   for (const run of ['one', 'two'])
     assert.deepEqual(await site.finish({ run, ...withWarnings('kept a file'), ...withSteps(['upgrade']) }), [
-      'warning: ct 110 (wiki): kept a file',
+      'warning: On wiki, kept a file',
     ]);
 });
 
@@ -218,13 +215,13 @@ for (const [kind, machine, count] of [
 test('warns once of a waiting restart, until it has happened', async () => {
   const site = new Site();
   const install = (name: string) => withTurn({ left: [`a restart is due (${name}); next: pct reboot 110`] });
-  assert.deepEqual(await site.finish(install('libssl')), ['warning: ct 110 (wiki): a restart is due']);
+  assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
   assert.deepEqual(await site.finish(withSkip({ onlyNeedsRestart: true })), []);
   const warnings = [{ subject: wiki, headline: 'the old program still runs', advice: '', atMs: 2, isRestartDue: true }] as const;
   assert.deepEqual(await site.finish({ ...install('libxml2'), warnings }), routine);
   assert.deepEqual(await site.finish({ ...install('libc6'), schedule: monthly }), info);
   await site.finish(withSkip({ upToDate: true }));
-  assert.deepEqual(await site.finish(install('libssl')), ['warning: ct 110 (wiki): a restart is due']);
+  assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
 });
 
 const startCases: readonly (readonly [string, Partial<Plan>, Partial<Pick<Site, 'problems' | 'rolledBack'>>, boolean])[] = [
@@ -352,9 +349,7 @@ test('reports each reason for a refusal once, and checks it again before the rem
     { name: 'pve2', value: '', steps: [{ text: 'offline' }, { text: 'see', command: 'pvecm status' }] },
     { name: 'other', value: '' },
   ];
-  assert.deepEqual(await site.refuse(['c'], { schedule: 'monthly', facts }), [
-    'error: still open: 2 problems of schedule nightly and schedule monthly',
-  ]);
+  assert.deepEqual(await site.refuse(['c'], { schedule: 'monthly', facts }), ['error: still open: 2 problems']);
   assert.deepEqual(
     site.last[0]?.facts.map(({ value }) => String(value).replace(/, since .*\)/, '')),
     ['rechecked a,b', 'outcome: offline; next: see: pvecm status'],
@@ -439,7 +434,7 @@ test('repeats nothing that 0.7.0 has reported', async () => {
   assert.deepEqual(await site.refuse(['quorum/pve2'], { schedule: 'monthly' }), []);
   assert.deepEqual(await site.announce({ plan: emptyPlan, findings: [buildFinding('kernel-series', 'info')] }), []);
   assert.deepEqual([await site.finish(withWarnings('a')), await site.finish(withWarnings('a'))], [[], []]);
-  assert.deepEqual(await site.finish(withWarnings('a', 'b')), ['warning: ct 110 (wiki): b']);
+  assert.deepEqual(await site.finish(withWarnings('a', 'b')), ['warning: On wiki, b']);
 });
 
 function postpone(site: Site, more: Partial<RunState> = {}, delivery: 'due' | 'if-news' = 'if-news'): Promise<readonly string[]> {
@@ -490,7 +485,7 @@ test('a guest that is skipped for an offline node is news only if it is damaged'
 test('the result of a run that has missed a start lists the problems that this leaves', async () => {
   const site = new Site();
   site.problems = [buildProblem('unpatched')];
-  assert.deepEqual(await site.finish({ hasMissedStart: true }, 'info'), ['warning: ct 110 (wiki) not patched: the disk is full']);
+  assert.deepEqual(await site.finish({ hasMissedStart: true }, 'info'), ['warning: wiki was not patched']);
   assert.match(JSON.stringify(site.last[0]?.facts), /1 MiB free/);
 });
 
