@@ -9,7 +9,7 @@ test('a single server is described as one, and gets an estimate after its first 
   const program = await SimulatedProgram.make({
     world: { nodes: { pve1: {} }, guests: { 101: { kind: 'lxc', name: 'wiki', on: 'pve1', onBoot: true } } },
     ownNode: 'pve1',
-    config: 'time_zone: Europe/Berlin\nguests.policy.all: migrate-or-shutdown\nschedule: daily 03:00\n',
+    config: 'time_zone: UTC\nguests.policy.all: migrate-or-shutdown\nschedule: daily 03:00\n',
     mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
   });
   const print = async (...argv: readonly string[]): Promise<string> => (await program.calls(argv)).out;
