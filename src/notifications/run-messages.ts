@@ -231,12 +231,7 @@ export function buildMissedStartNotification(
     text: `Schedule ${schedule} was due on ${formatDateTime(dueAtMs)}.`,
     code: finding.check,
     plain: [
-      buildParagraph(
-        'important',
-        `Patching did not start, because ${finding.headline}`,
-        [`it was due on ${formatDateTime(dueAtMs)}`],
-        finding.advice,
-      ),
+      buildParagraph('important', `Nothing was patched: ${finding.headline}`, [`it was due on ${formatDateTime(dueAtMs)}`], finding.advice),
     ],
     facts: toNotificationFacts(['next', finding.advice]),
   };

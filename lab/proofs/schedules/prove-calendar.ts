@@ -133,7 +133,7 @@ async function verifyDaylightSaving(node: CalendarNode, expect: Expect): Promise
   ] as const) {
     await node.passTime(`${time} UTC`, skipsStarts);
     expect(requirement, await node.takeRunEvents(), pattern);
-    const subjects = (await node.takeMail()).replaceAll(/\n[ \t]/g, ' ').match(/^Subject:.*(did.not|cannot).start.*/gm) ?? [];
+    const subjects = (await node.takeMail()).replaceAll(/\n[ \t]/g, ' ').match(/^Subject:.*(not.start|Nothing.was.patched:).*/gm) ?? [];
     // The timer is off while the clock moves over weeks, so those starts really are missed.
     alarms.push(...subjects.filter((subject) => !skipsStarts || !subject.includes('was missed, because this node')));
   }
