@@ -37,7 +37,8 @@ import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts'
 import { type RichText, cmd, joinText, rich } from '../model/text/rich-text.ts';
 import { describeSuspectUpdates } from '../model/packages/suspect-update.ts';
 import { restartRiskCheck } from '../model/restart-facts/restart-risks.ts';
-import { buildParagraph, capitalize, describeMachines, groupBy } from './plain/sentences.ts';
+import { capitalize } from '../model/text/sentences.ts';
+import { buildParagraph, describeMachines, groupBy } from './plain/sentences.ts';
 import { describeBlockers } from './plain/pause.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
 import { isSkipExpected } from '../engine/outcome/unpatched-machines.ts';

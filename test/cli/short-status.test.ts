@@ -45,7 +45,9 @@ test('four problems take at most 40 lines, and each keeps its command', async ()
 test('gives both ends of what a rollback has discarded, days later', async () => {
   const site = await createSite();
   site.breakAtNextUpgrade(101);
-  await site.passNights(3);
+  await site.passNights();
+  assert.match((await site.program.calls(['status', '--verbose'])).out, /^run \S+ of \S+ ct 101 \(wiki\) rolled back/m);
+  await site.passNights(2);
   const text = (await readLines(site)).join(' ').replaceAll(/ +/g, ' ');
   assert.match(text, /wiki was rolled back and works .* Its changes from 03:00 to 03:0\d on 2 Mar were lost\./);
   assert.doesNotMatch(text, /UTC|everything written|--lift|wiki\)? failed/);
@@ -55,7 +57,7 @@ test("lists a guest's hold at once, and until it is released or has expired", as
   const site = await createSite();
   const listHoldsAfter = async (command: string): Promise<readonly string[]> => {
     await site.program.calls(command.split(' '));
-    return (await readLines(site)).filter((line) => line.includes('on hold'));
+    return (await readLines(site)).filter((line) => line.startsWith('wiki is on hold'));
   };
   const held = ['wiki is on hold with no end. To release it, run: proxroll unhold 101'];
   assert.deepEqual(await listHoldsAfter('updates --refresh'), []);

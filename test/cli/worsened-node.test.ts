@@ -60,7 +60,7 @@ test('every view names a lost storage and the suspect packages, until the storag
   const { program, read, refreshNextDay, pve3 } = await patchOneNode();
   pve3.missingStorages.add('shared');
   const [message] = await refreshNextDay();
-  const finding = /storage shared is not available on pve3; suspect: kernel 6\.14\.11-5-pve, pve-firmware 3\.17-2/i;
+  const finding = /storage shared is not available on pve3[;.] suspect: kernel 6\.14\.11-5-pve, pve-firmware 3\.17-2/i;
   assert.equal(message?.code, 'node-health');
   for (const part of [finding, /next: .*proxroll rollback pve3$/]) assert.match(String(message.facts[0]?.value), part);
   for (const line of ['status', 'updates', 'updates pve3', 'check']) assert.match(await read(line), finding, line);

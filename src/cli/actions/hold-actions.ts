@@ -6,13 +6,12 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   clusterHoldPath,
   divideHoldPeriods,
-  findActiveHold,
-  findFirstUnheldMs,
   formatHoldFile,
   formatHoldPeriods,
   maxHoldFileBytes,
   nodeHoldPath,
   parseHoldPeriods,
+  summarizeActiveHold,
   type HoldPath,
   type HoldRequest,
 } from '../../model/holds-and-freezes/holds-and-freezes.ts';
@@ -57,13 +56,12 @@ export function createHoldActions(
 
   /** `status` takes the holds of guests from the inventory, and must not wait for its next refresh. */
   async function recordGuestHold(guest: HoldMachine): Promise<void> {
-    const file = findActiveHold(await runQuery(guest, holdFilesQuery(guest.paths)), clock.now());
-    const untilMs = file === 'none' ? Infinity : findFirstUnheldMs({ ...file, known: true }, clock.now(), (ms) => ms);
-    const hold = file === 'none' ? undefined : { path: file.path, ...(Number.isFinite(untilMs) ? { untilMs } : {}) };
-    const update = ({ hold: earlier, ...row }: InventoryRow): InventoryRow => ({
-      ...row,
-      ...omitUndefined({ hold: hold ?? (earlier?.node === undefined ? undefined : earlier) }),
-    });
+    const hold = summarizeActiveHold(await runQuery(guest, holdFilesQuery(guest.paths)), clock.now());
+    const update = (row: InventoryRow): InventoryRow => {
+      if (hold !== undefined) return { ...row, hold };
+      const { hold: earlier, skipReason: _reason, ...released } = row;
+      return earlier === undefined || earlier.node !== undefined ? row : released;
+    };
     await ignoreDiskFullError(
       updateStoredInventory(runtime.ports, (stored) => ({
         ...stored,

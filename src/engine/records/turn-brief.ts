@@ -2,11 +2,14 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 import type { TurnBrief } from '../../model/records/turn-facts.ts';
-import type { Cause } from '../../model/run/cause.ts';
+import type { Cause, CauseCode } from '../../model/run/cause.ts';
 import type { RunState } from '../journal/run-state.ts';
+import { judgeTurn } from '../outcome/turn-result.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
+
+const downCodes: readonly CauseCode[] = ['guest.lost', 'reboot.deadline', 'rejoin.deadline'];
 
 export function buildTurnBrief(notes: readonly Cause[], title: string, state: RunState): TurnBrief | undefined {
   const [first] = notes;
@@ -17,6 +20,8 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
     ...omitUndefined({
       evidence: first.evidence || undefined,
       setback: advised === first || advised?.code === 'turn.undone' ? undefined : advised?.headline,
+      wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
+      isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
       isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
       rollback: findRollback(title, state),
     } as const),

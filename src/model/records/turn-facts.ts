@@ -13,6 +13,10 @@ const turnBriefSchema = z.object({
   evidence: z.string().optional(),
   /** A later failure that the advice is about, such as that of the rollback. */
   setback: z.string().optional(),
+  /** True if any of its causes is that the machine has stopped, has not come back or has failed its verification. */
+  wasFoundDown: z.literal(true).optional(),
+  /** True if the turn has failed before its first change. */
+  isUnchanged: z.literal(true).optional(),
   /** True if the turn has shown that the update was not the cause. */
   isUpdateCleared: z.literal(true).optional(),
   /** The period whose writes a rollback has discarded, and how many updates it has taken back. */

@@ -8,7 +8,8 @@ import { getShortName } from '../../report/status/problem-text.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
 import { groupStatements, type MachineStatement } from './problems.ts';
-import { buildParagraph, capitalize, describeMachines, groupBy } from './sentences.ts';
+import { capitalize } from '../../model/text/sentences.ts';
+import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 export function describeStoppedGuests(state: RunState, level: ParagraphLevel = 'urgent'): readonly Paragraph[] {
   const titles = state.temporaryChanges.flatMap((change) =>

@@ -6,7 +6,8 @@ import { omitRepeatedProblems, type MachineProblem } from '../../model/records/o
 import { formatDays } from '../../model/text/format.ts';
 import { describeProblem } from '../../report/status/problem-text.ts';
 import type { Alert } from '../news-and-reminders.ts';
-import { buildParagraph, capitalize, describeMachines, groupBy, toInstructions } from './sentences.ts';
+import { capitalize, toInstructions } from '../../model/text/sentences.ts';
+import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 /** A mail explains this many different cases of a group, and only names the other machines. */
 const maxMembers = 8;

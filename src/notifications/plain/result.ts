@@ -22,7 +22,8 @@ import { getShortName } from '../../report/status/problem-text.ts';
 import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
 import { groupStatements, stateProblems, type MachineStatement } from './problems.ts';
-import { buildParagraph, capitalize, describeMachines, groupBy } from './sentences.ts';
+import { capitalize } from '../../model/text/sentences.ts';
+import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 /** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
 export function describeResult(state: RunState, problems: readonly MachineProblem[]): readonly Paragraph[] {

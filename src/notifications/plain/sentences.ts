@@ -1,43 +1,14 @@
 /** Builds paragraphs from causes, whose texts are clauses in lower case. */
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import type { Paragraph, ParagraphLevel } from '../../model/notifications/paragraph.ts';
-import { toAdviceSteps, type AdviceStep } from '../../model/text/advice-steps.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { formatList } from '../../model/text/format.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
+import { punctuate, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
 
 /** A subject or a push names this many machines of a group. */
 const maxNames = 3;
-const programNames = new Set(['apk', 'apt', 'corosync', 'dnf', 'dpkg', 'proxroll', 'ssh', 'systemd', 'vzdump', 'zypper']);
-
-/** Names, paths and the titles of guests keep their case. */
-export function capitalize(text: string): string {
-  const [word] = /^(?!(?:vm|ct) \d)[a-z']+(?=,? |$)/.exec(text) ?? [];
-  return word === undefined || programNames.has(word) ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
-}
-
-/** Gives each clause a sentence of its own. Within parentheses, clauses become a list. */
-function punctuate(text: string): string {
-  let depth = 0;
-  return text
-    .split('; ')
-    .map((clause, index) => {
-      const joined = index === 0 ? clause : depth > 0 ? `, ${clause}` : `. ${capitalize(clause)}`;
-      depth += clause.split('(').length - clause.split(')').length;
-      return joined;
-    })
-    .join('');
-}
-
-export function toSentence(text: string): string {
-  return `${capitalize(punctuate(text))}${/[.!?…]$/.test(text) ? '' : '.'}`;
-}
-
-export function toInstructions(steps: readonly AdviceStep[]): readonly AdviceStep[] {
-  return steps.map(({ text, command }, index) =>
-    command === undefined ? { text: toSentence(text) } : { text: capitalize(punctuate(text)) || (index === 0 ? 'Run' : ''), command },
-  );
-}
 
 /** @param headline - It keeps its case, because it often begins with a name. */
 export function buildParagraph(level: ParagraphLevel, headline: string, details: readonly string[] = [], advice: RichText = ''): Paragraph {

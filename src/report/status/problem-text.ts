@@ -7,7 +7,7 @@ import type { AdviceStep } from '../../model/text/advice-steps.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { capitalizeSentence } from '../terminal/text-layout.ts';
+import { toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { formatPastPeriod, formatPastTime } from './past-times.ts';
 
 /** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
@@ -18,7 +18,7 @@ export interface ProblemText {
   readonly headline: string;
   /** What the headline says of the machine. */
   readonly condition: string;
-  /** One or two sentences. They may quote the machine. */
+  /** The cause, and any consequence, as sentences. They may quote the machine. */
   readonly details: readonly string[];
   /** The best way forward. A text before a command has no closing punctuation, and any further step only adds a command. */
   readonly advice: readonly AdviceStep[];
@@ -30,15 +30,11 @@ const maxEvidenceLength = 160;
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const [condition, urgency] = judgeCondition(problem);
   const { machine, isUnwatched } = problem;
-  const toSentence = (text: string): string => `${capitalizeSentence(text, [machine])}${/[.…]$/.test(text) ? '' : '.'}`;
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
     condition,
     details: [describeCause(problem), describeConsequence(problem, nowMs)].flatMap((text) => (text ? toSentence(text) : [])),
-    advice: chooseAdvice(problem, nowMs).map((step) => ({
-      ...step,
-      text: step.command === undefined ? toSentence(step.text) : capitalizeSentence(step.text, [machine]),
-    })),
+    advice: toInstructions(chooseAdvice(problem, nowMs)),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
 }
@@ -57,6 +53,9 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
       return ['has got worse on its new kernel', 'waits'];
     case 'failure':
       if (isHookRecordTitle(machine)) return ['has failed', 'waits'];
+      if (facts.code === 'certificate.failed') return ['was not renewed', 'none'];
+      if (facts.isUnchanged === true) return ['was not patched', 'none'];
+      if (facts.code === 'hook.failed' && facts.rollback === undefined) return ['has a hook that failed', 'none'];
       return [worksAfterRollback(problem) ? 'was rolled back and works' : 'has an update that did not succeed', 'none'];
     case 'doubt':
       return [`may be broken after its ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
@@ -84,9 +83,11 @@ function judgeDamage(problem: MachineProblem): readonly [string, Urgency] {
 }
 
 /** A node that fails its verification usually still runs its guests. */
-function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state } = {} }: MachineProblem): boolean {
+function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoundDown } = {} }: MachineProblem): boolean {
   if (kind !== 'damage' || isOnlyHalfInstalled === true) return false;
-  return code === 'reboot.deadline' || (vmid !== undefined && (code === 'rejoin.deadline' || state === 'failed-later'));
+  return (
+    code === 'reboot.deadline' || (vmid !== undefined && (code === 'rejoin.deadline' || wasFoundDown === true || state === 'failed-later'))
+  );
 }
 
 function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
@@ -97,8 +98,9 @@ function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
 function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
-  if (code !== 'rejoin.deadline' || vmid === undefined || faultyPool !== undefined || evidence === undefined)
+  if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
+  if (faultyPool !== undefined) return headline;
   return problem.kind === 'failure'
     ? `its update had broken it (${quote(evidence)})`
     : `the last check found that ${quote(present ?? evidence)}`;
@@ -129,14 +131,22 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const first = end === -1 ? steps : steps.slice(0, end);
   // A command that discards data is shown only together with its alternatives.
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
-    return [{ text: 'to see how to repair it, run', command: showAll }];
-  return first.map((step, index) => (index === 0 && step.text === '' ? { ...step, text: 'run' } : step));
+    return [{ text: 'to see what to do, run', command: showAll }];
+  return first;
 }
 
 /** Going back helps only against the update's own damage, and only if it has not just been tried. */
 function isWayBackBest(problem: MachineProblem): boolean {
   const { faultyPool, facts: { rollback, setback, isUpdateCleared } = {} } = problem;
-  return isDown(problem) && [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
+  return (
+    (isDown(problem) || hasNoRepair(problem)) &&
+    [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined)
+  );
+}
+
+/** Returns true if a refresh has confirmed the damage of a failed update, and no command is known that repairs it. */
+function hasNoRepair({ kind, evidence, steps, facts }: MachineProblem): boolean {
+  return kind === 'damage' && evidence !== undefined && facts?.code === 'upgrade.failed' && steps[0]?.command === undefined;
 }
 
 function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {

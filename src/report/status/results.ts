@@ -1,7 +1,7 @@
 /**
  * Describes the result of a machine and of a whole run. Status, report, history, notifications and the live view all share this wording.
  */
-import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
+import { pluralize, formatDuration, formatList, formatShortList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
@@ -36,6 +36,7 @@ import type { MachineOutcome, RunOutcome } from '../../model/run/outcome.ts';
 import { describeTargets, formatRunScope } from '../../model/plan/targets.ts';
 import { getInstalledPackages, getRestartStatus, listRebootedMachines, wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
+import { judgeTurn } from '../../engine/outcome/turn-result.ts';
 import { formatGuestRollbackTarget } from '../../model/run/guest-rollback.ts';
 import { describeChecking } from '../../model/run/single-server.ts';
 
@@ -208,7 +209,7 @@ export function countInstalledPackagesAndReboots(state: RunState): { readonly pa
 }
 
 /** Summarizes a run for the subject of a notification, for example `3 nodes patched` or `ct 111 (shop) failed, 2 nodes patched`. */
-export function formatRunOutcome(state: RunState): string {
+export function formatRunOutcome(state: RunState, rolledBack: readonly string[] = []): string {
   const drainOutcome = formatDrainOutcome(state);
   if (drainOutcome !== undefined && state.phase !== 'finished') return drainOutcome;
   const rows = buildMachineStatusRows(state);
@@ -219,11 +220,20 @@ export function formatRunOutcome(state: RunState): string {
       return `paused: ${state.paused?.headline ?? 'unknown reason'}`;
     case 'abandoned':
       if (state.postponed !== undefined)
-        return [`postponed: ${state.postponed.headline}`, ...describeProblems(state), ...describeCompletedWork(rows, state)].join(', ');
-      if (getRunOutcome(state) === 'refused') return [`refused: ${state.refused ?? ''}`, ...describeProblems(state)].join(', ');
-      return ['cancelled', ...describeProblems(state), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(', ');
+        return [
+          `postponed: ${state.postponed.headline}`,
+          ...describeProblems(state, rolledBack),
+          ...describeCompletedWork(rows, state),
+        ].join(', ');
+      if (getRunOutcome(state) === 'refused') return [`refused: ${state.refused ?? ''}`, ...describeProblems(state, rolledBack)].join(', ');
+      return ['cancelled', ...describeProblems(state, rolledBack), ...(rows.length === 0 ? [] : [formatCompletedMachineCounts(rows)])].join(
+        ', ',
+      );
     case 'finished': {
-      const texts = [...describeProblems(state), ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome])];
+      const texts = [
+        ...describeProblems(state, rolledBack),
+        ...(drainOutcome === undefined ? describeCompletedWork(rows, state) : [drainOutcome]),
+      ];
       const scope = state.targets === undefined ? '' : ` (${describeTargets(state.targets)})`;
       if (texts.length > 0) return `${texts.join(', ')}${scope}`;
       return `${listUnpatchedMachines(state).length === 0 ? 'nothing to do' : 'nothing was patched'}${scope}`;
@@ -234,12 +244,16 @@ export function formatRunOutcome(state: RunState): string {
 }
 
 /** Returns phrases such as `ct 111 (shop) failed` and `pve2 not healthy`. */
-export function describeProblems(state: RunState): readonly string[] {
+export function describeProblems(state: RunState, rolledBack: readonly string[] = []): readonly string[] {
   const failed = listFailedMachines(state);
   const others = [...new Set((state.unhealthy ?? []).map(({ subject }) => subject))].filter((subject) => !failed.includes(subject));
   const unhealthy =
     others.length === 0 ? [] : [`${others.length > 3 ? pluralize(others.length, 'machine') : formatList(others)} not healthy`];
-  return [...describeFailedMachines(state), ...unhealthy];
+  return [
+    ...describeFailedMachines(state, rolledBack),
+    ...unhealthy,
+    ...(rolledBack.length === 0 ? [] : [`${formatShortList(rolledBack)} rolled back`]),
+  ];
 }
 
 function listFailedMachines(state: RunState): readonly string[] {
@@ -247,8 +261,8 @@ function listFailedMachines(state: RunState): readonly string[] {
 }
 
 /** Returns a phrase such as `ct 111 (shop) failed`, unless no machine has failed. */
-function describeFailedMachines(state: RunState): readonly string[] {
-  const all = listFailedMachines(state);
+function describeFailedMachines(state: RunState, rolledBack: readonly string[]): readonly string[] {
+  const all = listFailedMachines(state).filter((machine) => !rolledBack.includes(machine));
   const cutOff = all.filter((machine) => hasFetchFailed(machine, state));
   // Several of these point to an outage, which is no fault of the machines.
   const isOutage = cutOff.length > 1;
@@ -299,7 +313,9 @@ export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): stri
   if (phase === 'running') return `running for ${formatDurationExcludingPauses(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;
   const took = formatDurationExcludingPauses(beganAtMs, lastAtMs, pauses);
-  return phase === 'finished' ? `${formatRunOutcome(state)} in ${took}` : `${formatRunOutcome(state)}, after ${took}`;
+  const repaired = listFailedMachines(state).filter((machine) => judgeTurn(machine, state) === 'rolled-back');
+  const outcome = formatRunOutcome(state, state.guestRollback === undefined ? repaired : []);
+  return phase === 'finished' ? `${outcome} in ${took}` : `${outcome}, after ${took}`;
 }
 
 /** Formats the headline of a run that is marked as running although no process is executing it. */

@@ -32,7 +32,7 @@ test('after an outage of the whole window, the guests are patched the next night
   setInternet(world, 'up');
   await until(11);
   assert.deepEqual([listPauses(), listUnfixed()], [[], []]);
-  assert.match((await type('status')).output, /Open problem of pve2: not patched.*\n.*package lists could not be refreshed/);
+  assert.match((await type('status --verbose')).output, /Open problem of pve2: not patched.*\n.*package lists could not be refreshed/);
   await until(17);
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
@@ -46,7 +46,7 @@ test('an ended outage is not quoted for a node that also has a broken repository
   setInternet(world, 'up');
   apt.brokenRepositories.set('https://apt.example.org/', 'The following signatures were invalid: EXPKEYSIG 0123456789ABCDEF');
   await until(11);
-  const { output } = await type('status');
+  const { output } = await type('status --verbose');
   assert.match(output, /Open problem of pve1: not patched[^]*EXPKEYSIG/);
   assert.doesNotMatch(output, /resolving/);
 });
@@ -152,7 +152,7 @@ test('a node that a postponed run has not reached is an open problem, without a 
     if (event.type === 'step.started' && event.step === 'pve/pve2/upgrade') world.boot.cutPower(world.node('pve4'), 'power', false);
   };
   await until(10);
-  assert.match((await type('status')).output, /postponed[^]*problem of pve1: not patched/);
+  assert.match((await type('status --verbose')).output, /postponed[^]*problem of pve1: not patched/);
   assert.deepEqual(
     messages.flatMap(({ kind, severity }) => (severity === 'info' ? [] : kind)),
     ['abandoned'],

@@ -19,7 +19,8 @@ import { applyRunSpec } from '../../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun } from '../../../model/run/run-spec.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { describeLastingPause } from '../../../notifications/plain/pause.ts';
-import { buildParagraph, capitalize } from '../../../notifications/plain/sentences.ts';
+import { capitalize } from '../../../model/text/sentences.ts';
+import { buildParagraph } from '../../../notifications/plain/sentences.ts';
 import { awaitsLateNode } from '../../../engine/paused-runs/returned-node.ts';
 import { adviseAnotherTime } from '../../../engine/schedules/missed-starts.ts';
 

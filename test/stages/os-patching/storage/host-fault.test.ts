@@ -14,7 +14,7 @@ for (const storage of ['thin', 'zfs'])
     site.atUpgrade(() => site.fillTo(100, storage));
     await site.nights.passNights(4);
     assert.deepEqual([site.describe(101), site.describe(102)], [{ ...patched, snapshots: 1 }, untouched], site.program.log);
-    assert.match(await site.print('status'), new RegExp(`storage ${storage} on pve1 is full, which is no fault of the update`));
+    assert.match(await site.print('status'), new RegExp(`Storage ${storage} on pve1 is full, which is no fault of the update`));
     assert.doesNotMatch(await site.print('reject'), /libexpat1/);
     assert.equal(site.listAlarms().length, 1, site.listAlarms().join('\n'));
     site.fillTo(50, storage);

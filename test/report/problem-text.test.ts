@@ -1,0 +1,86 @@
+/** Tests the short wording of each problem, from the facts in a machine's record. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { MachineProblem } from '../../src/model/records/open-problems.ts';
+import { fromLocalTime } from '../../src/model/time/time-zone.ts';
+import { formatPastPeriod } from '../../src/report/status/past-times.ts';
+import { formatProblemList } from '../../src/report/status/problem-list.ts';
+import { describeProblem } from '../../src/report/status/problem-text.ts';
+
+const at = (day: number, minute: number): number => fromLocalTime(Date.UTC(2026, 3, day) / 86_400_000, minute);
+const steps = [{ text: 'check the log', command: 'journalctl -b -e' }];
+const base: MachineProblem = { machine: 'ct 104 (wiki)', vmid: 104, kind: 'damage', summary: 'apt-get failed', steps, sinceMs: 0 };
+const broken = { code: 'rejoin.deadline', evidence: 'wiki.service has failed', wayBack: { atMs: 0, snapshot: 'before' } };
+const rollback = { fromMs: 0, toMs: 1, updateCount: 2 };
+const [down, log] = ['wiki is down after its update', 'journalctl -b -e'];
+
+const cases: readonly (readonly [title: string, Partial<MachineProblem>, headline: string, urgency: string, command: string])[] = [
+  ['a broken guest', { facts: broken }, down, 'down', 'proxroll rollback 104 --snapshot before'],
+  ['a guest with a backup', { facts: { ...broken, wayBack: { atMs: 0 } } }, down, 'down', 'proxroll updates 104'],
+  ['a guest in a full pool', { facts: broken, faultyPool: 'pve1/thin' }, down, 'down', log],
+  ['damage with another cause', { facts: { ...broken, isUpdateCleared: true } }, down, 'down', log],
+  ['a refused rollback', { facts: { ...broken, setback: 'it was not rolled back' } }, down, 'down', log],
+  ['a futile rollback', { facts: { ...broken, rollback } }, 'wiki is still down after its rollback', 'down', log],
+  [
+    'a guest that works again',
+    { kind: 'failure', facts: { ...broken, rollback } },
+    'wiki was rolled back and works',
+    'none',
+    'proxroll reject PACKAGE VERSION --machine 104',
+  ],
+  [
+    'a rolled-back guest in doubt',
+    { kind: 'failure', facts: { rollback, isUnverified: true } },
+    'wiki has an update that did not succeed',
+    'none',
+    log,
+  ],
+  ['a stopped guest', { facts: { state: 'stopped' } }, 'wiki is down', 'down', log],
+  ['a guest that the final check has named first', { facts: { code: 'remark', wasFoundDown: true } }, down, 'down', log],
+  ['a failure before any change', { kind: 'failure', facts: { isUnchanged: true } }, 'wiki was not patched', 'none', log],
+  [
+    'a harmful update command',
+    { facts: { ...broken, code: 'upgrade.failed' }, evidence: 'it is silent', steps: [{ text: 'see its log' }] },
+    'wiki needs repair',
+    'waits',
+    'proxroll rollback 104 --snapshot before',
+  ],
+  ['an old record', {}, 'wiki needs repair', 'waits', log],
+  [
+    'old advice that discards data',
+    { steps: [{ text: '', command: 'pct rollback 104 a' }] },
+    'wiki needs repair',
+    'waits',
+    'proxroll updates 104',
+  ],
+];
+
+for (const [title, changes, ...expected] of cases)
+  test(`words the problem of ${title}`, () => {
+    const { headline, urgency, advice } = describeProblem({ ...base, ...changes }, 0);
+    assert.deepEqual([headline, urgency, advice[0]?.command], expected);
+  });
+
+test('says that saved changes were set aside, and keeps the name of a program', () => {
+  const facts = { rollback: { ...rollback, fromMs: at(11, 180), toMs: at(11, 182) + 1 }, isSaved: true } as const;
+  assert.deepEqual(describeProblem({ ...base, kind: 'failure', facts }, at(11, 600)).details, [
+    'apt-get failed.',
+    'Its changes from 03:00 to 03:03 were set aside.',
+  ]);
+});
+
+test('dates a period on a later day, and both ends across midnight', () => {
+  assert.equal(formatPastPeriod(at(11, 180), at(11, 183), at(16, 0)), 'from 03:00 to 03:03 on 11 Apr');
+  assert.equal(formatPastPeriod(at(11, 1439), at(12, 2), at(16, 0)), 'from 23:59 on 11 Apr to 00:02 on 12 Apr');
+});
+
+test('lists machines with the same obstacle together, but each damaged one by itself', () => {
+  const list = (kind: MachineProblem['kind']): readonly string[] =>
+    formatProblemList(
+      ['a', 'b', 'c'].map((machine) => ({ ...base, machine, kind })),
+      0,
+      { width: 80, colour: false },
+    );
+  assert.deepEqual([list('unpatched').length, list('damage').length], [1, 3]);
+  assert.match(list('unpatched').join(''), /The same goes for b and c\./);
+});
