@@ -18,6 +18,7 @@ import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
 
+const maxRememberedApprovals = 10;
 const maxSummaryLength = 400;
 /** The past starts of a timer with a drop-in are unknown. It is taken to fire at least monthly. */
 const maxUnknownIntervalMs = 35 * 86_400_000;
@@ -69,8 +70,17 @@ async function judgeRows(
   const isTimerOn = timer?.isActive ?? true;
   const statuses = await readScheduleStatuses(environment, { isTimerOn, isServiceActive: true, hold });
   const hasOtherTimes = timer?.hasOtherTimes === true && !hasNamedSchedules(config);
+  const approvalsMs = Object.fromEntries(
+    statuses
+      .filter(({ requiresApproval }) => requiresApproval)
+      .map(({ name, approval }) => {
+        const known = new Set([...(before.approvalsMs?.[name] ?? []), ...(approval === undefined ? [] : [approval.atMs])]);
+        return [name, [...known].slice(-maxRememberedApprovals)];
+      }),
+  );
   const schedules = listSchedules(config).map((schedule) => ({
     ...schedule,
+    approvalsMs: approvalsMs[schedule.name],
     status: statuses.find(({ name }) => name === schedule.name),
     findStartAfter: hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule),
   }));
@@ -108,6 +118,7 @@ async function judgeRows(
   return {
     verdicts: verdicts.sort(compareVerdicts),
     excusedUntilMs: Object.fromEntries(judged.flatMap(({ excusedUntilMs }) => Object.entries(excusedUntilMs))),
+    approvalsMs,
     timetable,
   };
 }
@@ -129,20 +140,14 @@ function createStartFinder({ times, config }: Schedule): (ms: number) => number 
   };
 }
 
-function applyToMachine(
-  {
-    name,
-    settings,
-    config,
-    status,
-    findStartAfter,
-  }: Schedule & Pick<MachineSchedule, 'findStartAfter'> & { status: ScheduleStatus | undefined },
-  row: InventoryRow,
-): readonly MachineSchedule[] {
+type KnownSchedule = Schedule & Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs'> & { readonly status: ScheduleStatus | undefined };
+
+function applyToMachine(schedule: KnownSchedule, row: InventoryRow): readonly MachineSchedule[] {
+  const { name, settings, config, status, findStartAfter, approvalsMs } = schedule;
   const installs = row.schedules?.includes(name) ?? true;
   // A row lists only the schedules that install. The targets of one that only restarts are taken to include the machine.
   if (!installs && (config.upgrade !== 'none' || settings?.stages?.includes(`${row.kind}s`) === false)) return [];
-  const { heldUpBy, notStarted, lastRun, resumesAtMs = Infinity, staleAtMs = 0, approval } = status ?? {};
+  const { heldUpBy, notStarted, lastRun, resumesAtMs = Infinity, staleAtMs = 0 } = status ?? {};
   const hasFailed = notStarted !== undefined || lastRun?.postponed !== undefined || lastRun?.outcome === 'refused';
   return [
     {
@@ -150,7 +155,7 @@ function applyToMachine(
       installs,
       restarts: (row.kind === 'node' ? getNodeSettings(config, row.name) : settings)?.reboot !== 'never',
       findStartAfter,
-      approvedAtMs: approval?.atMs,
+      approvalsMs,
       continuesAtMs: resumesAtMs <= staleAtMs ? resumesAtMs : undefined,
       obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : 'paused-run',
     },

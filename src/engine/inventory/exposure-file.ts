@@ -20,6 +20,8 @@ const verdictSchema = z.object({
 const fileSchema = z.object({
   verdicts: z.array(verdictSchema).readonly(),
   excusedUntilMs: z.record(z.string(), z.number()),
+  /** The recent approvals of each schedule, because a run deletes the one that it has used. */
+  approvalsMs: z.record(z.string(), z.array(z.number())).optional(),
   timetable: z.string(),
   refreshFailure: z.object({ sinceMs: z.number(), why: z.string() }).optional(),
 });

@@ -29,7 +29,8 @@ export interface MachineSchedule {
   readonly restarts: boolean;
   /** Returns infinity if there is none. */
   readonly findStartAfter: (ms: number) => number;
-  readonly approvedAtMs?: number | undefined;
+  /** When its recent plans were approved, oldest first. */
+  readonly approvalsMs?: readonly number[] | undefined;
   /** When its last run continues, which needs a second window. */
   readonly continuesAtMs?: number | undefined;
   readonly obstacle?: 'paused-run' | 'not-started' | undefined;
@@ -108,12 +109,9 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
 
 function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number, facts: ExposureFacts): Decision {
   const { nowMs } = facts;
-  const countsFromMs = skipApprovedRun(
-    exposure,
-    facts.isTimetableNew && findEndingRun(exposure, row, nowMs, facts) ? nowMs : fromMs,
-    facts,
-  );
-  const run = findEndingRun(exposure, row, countsFromMs, facts);
+  const countsFromMs = facts.isTimetableNew && findEndingRun(exposure, row, nowMs, facts) ? nowMs : fromMs;
+  const schedules = facts.schedules.map((schedule) => skipApprovedRun(schedule, countsFromMs));
+  const run = findEndingRun(exposure, row, countsFromMs, { ...facts, schedules });
   const deadlineMs =
     run === undefined ? countsFromMs + graceWithoutRunMs : Math.max(run.atMs, run.schedule.continuesAtMs ?? 0) + graceAfterRunMs;
   const cause = findCause(exposure, row, run, facts);
@@ -137,11 +135,13 @@ function isDuring({ fromMs, untilMs }: ExposureFacts['clusterHolds'][number], at
   return fromMs <= atMs && atMs < untilMs;
 }
 
-/** A run whose plan was approved before a fix appeared will not install that fix. */
-function skipApprovedRun({ sinceMs }: Exposure, fromMs: number, facts: ExposureFacts): number {
-  const run = findRun('installs', fromMs, facts);
-  const approvedAtMs = run?.schedule.approvedAtMs ?? Infinity;
-  return run !== undefined && approvedAtMs < sinceMs && run.schedule.findStartAfter(approvedAtMs) === run.atMs ? run.atMs : fromMs;
+/** A run whose plan was approved before a fix appeared neither installs that fix nor restarts for it. */
+function skipApprovedRun(schedule: MachineSchedule, sinceMs: number): MachineSchedule {
+  const { approvalsMs = [], findStartAfter } = schedule;
+  const firstMs = findStartAfter(sinceMs);
+  const approvedAtMs = approvalsMs.filter((atMs) => atMs < firstMs).at(-1);
+  if (approvedAtMs === undefined || approvedAtMs >= sinceMs || findStartAfter(approvedAtMs) !== firstMs) return schedule;
+  return { ...schedule, findStartAfter: (ms) => findStartAfter(Math.max(ms, firstMs)) };
 }
 
 function findEndingRun(exposure: Exposure, row: InventoryRow, fromMs: number, facts: ExposureFacts): ScheduledRun | undefined {

@@ -75,7 +75,13 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
   ['a weekly run', () => ({}), '1 expected, 10 overdue none'],
   ['a monthly run', () => ({ schedules: [every(35)] }), '1 expected, 38 overdue none'],
   ['a run with a second window', () => ({ schedules: [every(28, { continuesAtMs: 35 * dayMs })] }), '1 expected, 38 overdue none'],
-  ['an older approval', until(6, { schedules: [every(7, { approvedAtMs: 1 })] }), '1 expected, 17 overdue none'],
+  ['an older approval', () => ({ schedules: [every(7, { approvalsMs: [1] })] }), '1 expected, 17 overdue none'],
+  ['a renewed approval', () => ({ schedules: [every(7, { approvalsMs: [1, 2 * dayMs] })] }), '1 expected, 10 overdue none'],
+  [
+    'an approval that lacks the restart',
+    () => ({ row: installed, schedules: [every(1, { restarts: false }), every(7, { approvalsMs: [1] })] }),
+    '1 expected, 17 overdue none',
+  ],
   ['a paused run', () => ({ schedules: [every(7, { obstacle: 'paused-run' })] }), '1 expected, 10 overdue paused-run'],
   ['no schedule', () => ({ schedules: [] }), '1 row-only, 8 overdue unscheduled'],
   [
