@@ -110,9 +110,10 @@ function renderEmailHtml(message: NotificationMessage, blocks: readonly MailBloc
     .join('\n');
 }
 
-/** A long command wraps on the screen, but is still copied as one line. */
+/** A long command scrolls, because a wrapped one looks like two. */
 function renderParts(parts: readonly TextPart[]): string {
-  const style = 'margin:4px 0 8px;padding:6px 8px;font:13px/1.4 ui-monospace,Menlo,Consolas,monospace;white-space:pre-wrap;color:#1b1f24;';
+  const style =
+    'margin:4px 0 8px;padding:6px 8px;font:13px/1.4 ui-monospace,Menlo,Consolas,monospace;white-space:pre;word-wrap:normal;overflow-x:auto;color:#1b1f24;';
   return parts
     .map(({ kind, text }) => {
       if (kind === 'prose') return `${escapeHtml(text)} `;

@@ -1,7 +1,7 @@
 /** Words what a run has left for the owner: its temporary changes and its warnings. */
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
-import type { Paragraph, ParagraphLevel } from '../../model/notifications/paragraph.ts';
+import type { Paragraph } from '../../model/notifications/paragraph.ts';
 import { isChangeInPlace } from '../../model/run/temporary-change.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
@@ -10,12 +10,13 @@ import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.
 import { groupStatements, type MachineStatement } from './problems.ts';
 import { capitalize } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
+import { describeNodeLimit } from '../../model/run/node-limit.ts';
 
-export function describeStoppedGuests(state: RunState, level: ParagraphLevel = 'urgent'): readonly Paragraph[] {
+export function describeStoppedGuests(state: RunState): readonly Paragraph[] {
   const titles = state.temporaryChanges.flatMap((change) =>
     'vmid' in change && listGuestsStoppedByRun({ ...state, temporaryChanges: [change] }).length > 0 ? change.title : [],
   );
-  return describeMachines(level, titles, 'is down', 'are down');
+  return describeMachines('urgent', titles, 'is down', 'are down');
 }
 
 /** Nothing undoes these any more, so a mail lists each with its command. */
@@ -40,27 +41,37 @@ export function describeUnlocks({ warnings }: RunState): readonly Paragraph[] {
   );
 }
 
-/** A doubt and remaining work are left out, because they are part of their machine's turn. */
-export function describeWarnings(state: RunState): readonly Paragraph[] {
+/**
+ * The latest comes first. A doubt and remaining work are left out, because they are part of their machine's turn.
+ *
+ * @param explained - The machines with a problem of this run, which already says why the timer has skipped them.
+ */
+export function describeWarnings(state: RunState, explained: readonly string[] = []): readonly Paragraph[] {
+  const limits = state.nodeLimits?.filter(({ nodes, skips }) => skips !== 'all' && nodes.every((node) => explained.includes(node)));
+  const repeated = limits?.map(describeNodeLimit) ?? [];
   const warnings = state.warnings.filter(
-    ({ subject, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
-      needsUnlock !== true && !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
+    ({ subject, headline, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
+      needsUnlock !== true &&
+      !repeated.includes(headline) &&
+      !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
   );
-  return groupBy(warnings, ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap((group) => {
-    const [{ subject, headline, advice }] = group;
-    const machines = group.map((warning) => warning.subject);
-    const isRolledBack = wasRolledBack(subject, state);
-    // After an automatic rollback, the guest's problem has the better advice.
-    const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
-    const paragraph = { ...buildParagraph(isRolledBack ? 'minor' : 'important', '', [headline], steps), machines };
-    if (group.length > 1)
-      return describeMachines(paragraph.level, machines, 'has a warning', 'have a warning').map((lead) => ({ ...paragraph, ...lead }));
-    return { ...buildParagraph(paragraph.level, nameSubject(subject, headline), [], steps), machines };
-  });
+  return groupBy(warnings.reverse(), ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap(
+    (group) => {
+      const [{ subject, headline, advice }] = group;
+      const machines = group.map((warning) => warning.subject);
+      const isRolledBack = wasRolledBack(subject, state);
+      // After an automatic rollback, the guest's problem has the better advice.
+      const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
+      const paragraph = { ...buildParagraph(isRolledBack ? 'minor' : 'important', '', [headline], steps), machines };
+      if (group.length > 1)
+        return describeMachines(paragraph.level, machines, 'has a warning', 'have a warning').map((lead) => ({ ...paragraph, ...lead }));
+      return { ...buildParagraph(paragraph.level, nameSubject(subject, headline), [], steps), machines };
+    },
+  );
 }
 
 /** Some causes name their machine, and others say "it". */
-export function nameSubject(subject: string, clause: string): string {
+function nameSubject(subject: string, clause: string): string {
   if (clause.startsWith(subject)) return clause;
   return subject === 'cluster' || clause.includes(subject) ? capitalize(clause) : `On ${getShortName(subject)}, ${clause}`;
 }

@@ -48,11 +48,12 @@ function toPlural(predicate: string): string {
 
 export function stateProblems(problems: readonly MachineProblem[], nowMs: number): readonly MachineStatement[] {
   return omitRepeatedProblems(problems)
-    .map((problem) => ({ ...describeProblem(problem, nowMs), machine: problem.machine }))
+    .map((problem) => ({ ...describeProblem(problem, nowMs), machine: problem.machine, code: problem.facts?.code }))
     .sort((a, b) => Number(b.urgency === 'down') - Number(a.urgency === 'down'))
-    .map(({ machine, urgency, condition, details, advice }) => ({
+    .map(({ machine, code, urgency, condition, details, advice }) => ({
       machine,
-      level: urgency === 'none' ? 'important' : 'urgent',
+      // A guest that has ignored its shutdown runs as it did before.
+      level: urgency === 'none' || (urgency === 'waits' && code === 'reboot.refused') ? 'important' : 'urgent',
       predicates: [condition, toPlural(condition)],
       details,
       advice: toInstructions(advice),

@@ -2,7 +2,7 @@
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { hasTurnFailed, wasTurnSkipped } from '../../engine/outcome/outcome.ts';
 import { listSkippedMachines } from '../../engine/outcome/skipped-machines.ts';
-import { isSkipExpected } from '../../engine/outcome/unpatched-machines.ts';
+import { listUnpatchedMachines, isSkipExpected } from '../../engine/outcome/unpatched-machines.ts';
 import { wasRolledBack } from '../../engine/turns/machine-changes.ts';
 import { formatUnexpectedGuestState, needsNoAction } from '../../model/guests/final-guest-state.ts';
 import { listProblemCauses } from '../../model/health/health.ts';
@@ -45,7 +45,7 @@ export function describeResult(state: RunState, problems: readonly MachineProble
     ...groupStatements([...stateProblems(own, state.lastAtMs), ...remarks]),
     ...describeUnlocks(state),
     ...(state.handover === undefined ? describeChangesLeft(state) : []),
-    ...describeWarnings(state),
+    ...describeWarnings(state, explained),
     ...describeFinalCheck(state),
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
@@ -65,10 +65,11 @@ export function describeResult(state: RunState, problems: readonly MachineProble
 
 /** Lets the news head the result of a scheduled run. What the owner knows already is still said, but alarms nobody again. */
 export function emphasizeNews(paragraphs: readonly Paragraph[], news: readonly string[]): readonly Paragraph[] {
-  return paragraphs.map((paragraph) => {
-    const isKnown = needsAttention(paragraph) && paragraph.machines?.some((machine) => news.includes(machine)) === false;
-    return isKnown ? { ...paragraph, level: paragraph.level === 'urgent' ? 'important' : 'minor' } : paragraph;
-  });
+  const known = paragraphs.filter((one) => needsAttention(one) && one.machines?.some((machine) => news.includes(machine)) === false);
+  return [
+    ...paragraphs.filter((one) => !known.includes(one)),
+    ...known.map((one): Paragraph => ({ ...one, level: one.level === 'urgent' ? 'important' : 'minor' })),
+  ];
 }
 
 function describeEarlyEnd(state: RunState): readonly Paragraph[] {
@@ -140,7 +141,7 @@ function listFinalFindings({ after, unhealthy = [], temporaryChanges }: RunState
   ];
 }
 
-/** A machine that is stopped, on hold, or left to another schedule is only in the report. */
+/** A machine that is stopped, or left to another schedule is only in the report. */
 function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
   return [
     ...state.nodesDone
@@ -153,7 +154,7 @@ function listUnfinishedWork(state: RunState): readonly MachineStatement[] {
     ...(state.unfinished ?? []).map((turn) => stateCauses(turn.node, 'important', 'unfinished', listCauses(turn))),
     ...listSkippedMachines(state)
       .filter((skip) => state.manualNode === undefined && !isSkippedAsUpToDate(skip) && skip.awaitsNextRestart !== true)
-      .filter((skip) => !isSkipExpected(skip) || skip.onlyNeedsRestart === true || skip.lacksApproval === true)
+      .filter((skip) => !isSkipExpected(skip) || [skip.onlyNeedsRestart, skip.lacksApproval, skip.isOnHold].includes(true))
       .map((skip) => stateCauses(skip.subject, isSkipExpected(skip) ? 'minor' : 'important', 'skipped', listSkipCauses(skip), skip.remedy)),
   ];
 }
@@ -183,5 +184,6 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
     return `${getShortName(first?.node ?? '')} was ${verb}`;
   });
   if (clauses.length > 0) return [formatList(clauses)];
-  return hasFindings ? [] : ['The run had nothing to install'];
+  if (hasFindings) return [];
+  return [listUnpatchedMachines(state).length === 0 ? 'The run had nothing to install' : 'Nothing was patched'];
 }
