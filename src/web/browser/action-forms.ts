@@ -33,6 +33,8 @@ async function submit(form: HTMLFormElement): Promise<void> {
     const sentences = [...answer.querySelectorAll('h1, h1 + p')].map(({ textContent }) => textContent.trim()).filter(Boolean);
     showToast(sentences.join('. '), response.ok ? 'success' : 'error');
     form.closest('.confirm')?.removeAttribute('open');
+    // The button is below the machines, and the run or its refusal appears above them.
+    if (response.ok && startsRun) scrollTo(0, 0);
     if (!hasLiveSections) await refreshPage();
   } catch {
     showToast('No response. The action may or may not have been carried out, so check the status before you try again.', 'error');
