@@ -15,7 +15,7 @@ export const tableFilters = {
   restart: ({ needsRestart }) => needsRestart === true,
   unknown: ({ row, whyUnknown }) => !isLeftAlone(row) && whyUnknown !== undefined,
   unsupported: ({ isOutOfSupport }) => isOutOfSupport,
-  'not-enrolled': ({ row }) => !row.enrolled,
+  'not-enrolled': ({ summary }) => summary.coverage === 'not-enrolled',
 } as const satisfies Readonly<Record<string, (assessed: SummarizedRow) => boolean>>;
 
 export type TableFilter = keyof typeof tableFilters;

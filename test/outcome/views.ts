@@ -52,6 +52,7 @@ function parseOverview(html: string): View {
     };
   if (headline.startsWith('cancelled')) return { outcome: 'cancelled' };
   const isBad = /failed|not healthy/.test(headline);
+  if (!isBad && /rolled back(?! to)/.test(headline)) return { outcome: tone === 'warn' ? 'incomplete' : `${tone}: ${headline}` };
   return { outcome: isBad !== (tone === 'bad') ? `${tone}: ${headline}` : isBad ? 'incomplete' : 'finished' };
 }
 

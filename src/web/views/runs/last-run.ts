@@ -8,11 +8,13 @@ import { formatGuestDowntimes } from '../../../report/run-report/guest-downtime.
 import { formatRunHeadline, formatRunOutcome } from '../../../report/status/results.ts';
 import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../../page-data.ts';
-import { formatAge } from '../components.ts';
+import { formatAge, type Tone } from '../components.ts';
 import { getRunOutcome, hasRunFailures } from '../../../engine/outcome/outcome.ts';
 import { renderAdvice } from '../../../report/html/advice.ts';
 import { isNoteReported, isTurnReported } from '../../../report/status/repeated-problems.ts';
 import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
+import { buildMachineStatusRows } from '../../../report/status/machine-rows.ts';
+import { judgeTurn } from '../../../engine/outcome/turn-result.ts';
 
 /** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
@@ -24,12 +26,24 @@ export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtm
   const state = stored.run?.state;
   if (state === undefined || !isProminent(state, stored, nowMs)) return emptyHtml;
   const { headline, followUps, downtime } = summarizeRun(state, stored);
-  const tone = hasRunFailures(state) ? 'bad' : getRunOutcome(state) === 'finished' && followUps.length === 0 ? 'good' : 'warn';
+  const tone = hasRunFailures(state)
+    ? getFailureTone(state)
+    : getRunOutcome(state) === 'finished' && followUps.length === 0
+      ? 'good'
+      : 'warn';
   return markup`<div class="note ${tone}" id="result"><b>Last run: ${headline}</b>
     <ul>${followUps.slice(0, maxListedFollowUps).map((text) => markup`<li>${text}</li>`)}${
       followUps.length > maxListedFollowUps ? markup`<li>And ${followUps.length - maxListedFollowUps} more.</li>` : emptyHtml
     }</ul>
     <p>Ended ${formatAge(state.lastAtMs, nowMs)}. ${downtime.map((text) => markup`${capitalizeSentence(text)}. `)}<a href="/runs/${state.run}">View the report</a></p></div>`;
+}
+
+/** A guest that was rolled back and works is no emergency. */
+function getFailureTone(state: RunState): Tone {
+  const failed = buildMachineStatusRows(state).flatMap(({ node, outcome }) => (outcome === 'failed' ? node : []));
+  const affected = [...failed, ...(state.unhealthy ?? []).map(({ subject }) => subject)];
+  const isRepaired = failed.length > 0 && affected.every((machine) => judgeTurn(machine, state) === 'rolled-back');
+  return isRepaired && state.guestRollback === undefined ? 'warn' : 'bad';
 }
 
 export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
