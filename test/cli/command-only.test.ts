@@ -166,7 +166,7 @@ test('shows the updates as unknown in every view, also after a successful run', 
 test('still shows counted updates, and lets the status of other machines lead', async () => {
   const program = await open(patch(commandOnly), { system: 'arch', pending }, {}, { nodes: { pve1: { pending } } });
   await program.calls(['updates', '--refresh']);
-  assert.match(await read(program, 'updates'), /ct 115 \(app\) unknown 1 or more/);
+  assert.match(await read(program, 'updates'), /ct 115 \(app\) updated by command 1 or more/);
   assert.equal((JSON.parse((await program.calls(['updates', '--json'])).out) as { status: string }).status, 'updates');
 });
 

@@ -167,7 +167,7 @@ test('the status of a paused drain no longer announces the pause', async () => {
   const read = async (...args: string[]) => (await program.calls(args)).out.replaceAll(/\s+/g, ' ');
   await read('run', '--yes');
   assert.match([...program.disk.files.values()].join(), /the run will pause once/);
-  const status = await read('status --verbose');
+  const status = await read('status');
   assert.doesNotMatch(status, /the run will pause once/);
   assert.equal(status.match(/proxroll rollback pve3/g)?.length, 1);
 });

@@ -13,9 +13,14 @@ async function readLines({ program }: NightlySite): Promise<readonly string[]> {
 
 async function createSite(): Promise<NightlySite> {
   const site = await NightlySite.create(
-    { 101: buildContainer('wiki', { pending: [securityFix] }), 107: buildContainer('minecraft', {}, { status: 'stopped', onBoot: false }) },
+    {
+      101: buildContainer('wiki', { pending: [securityFix] }, { storage: 'thin' }),
+      107: buildContainer('minecraft', {}, { status: 'stopped', onBoot: false }),
+    },
     'keep_snapshot_days: 3\nguests.patch: { type:ct: { snapshot: true } }',
     'targets: type:ct }, monthly: { schedule: first sunday 04:00',
+    [],
+    { storages: { thin: { type: 'lvmthin', content: 'images,rootdir' } } },
   );
   site.program.nextStartMs = Date.UTC(2026, 2, 3, 3);
   return site;
@@ -49,7 +54,7 @@ test('gives both ends of what a rollback has discarded, days later', async () =>
   assert.match((await site.program.calls(['status', '--verbose'])).out, /^run \S+ of \S+ ct 101 \(wiki\) rolled back/m);
   await site.passNights(2);
   const text = (await readLines(site)).join(' ').replaceAll(/ +/g, ' ');
-  assert.match(text, /wiki was rolled back and works .* Its changes from 03:00 to 03:0\d on 2 Mar were lost\./);
+  assert.match(text, /wiki was rolled back and works .* Its changes from 03:00 to 03:0\d on 2 Mar were set aside\./);
   assert.doesNotMatch(text, /UTC|everything written|--lift|wiki\)? failed/);
 });
 

@@ -42,6 +42,8 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly isUnverified?: true;
   /** True while a copy holds what the rollback has discarded. */
   readonly isSaved?: true;
+  /** True if that copy is a backup which lacks some volumes or paths. */
+  readonly isSavePartial?: true;
   /** The copy from before the problem. Without `snapshot`, it is a backup. */
   readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
 }
@@ -134,6 +136,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
   const snapshot = listRollbackSnapshots(record)
     .filter((copy) => own.includes(copy))
     .at(-1);
+  const saved = record.copies?.find((one) => isSavedState(one) && one.run === fault.run && one.isMissing !== true);
   const copy = snapshot ?? own.find(({ backup }) => backup !== undefined);
   return {
     ...fault.brief,
@@ -141,7 +144,8 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       code: fault.code,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
-      isSaved: record.copies?.some((one) => isSavedState(one) && one.run === fault.run && one.isMissing !== true) || undefined,
+      isSaved: saved && true,
+      isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
       wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: snapshot?.name }) },
     } as const),
   };

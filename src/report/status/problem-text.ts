@@ -111,9 +111,10 @@ function quote(evidence: string): string {
 }
 
 function describeConsequence({ kind, evidence, facts = {} }: MachineProblem, nowMs: number): string | undefined {
-  const { code, rollback, isSaved, setback } = facts;
+  const { code, rollback, isSaved, isSavePartial, setback } = facts;
+  const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
   if (rollback !== undefined)
-    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? 'set aside' : 'lost'}`;
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? saved : 'lost'}`;
   const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
 }
