@@ -58,7 +58,9 @@ test("the reboot of proxroll's own node does not restart the trial", async () =>
 });
 
 test('a node that got worse is reported at the beginning, weekly, at the end and at a relapse', async () => {
-  const { world, refreshAfter, lead } = await patchLeadNode();
+  const { world, read, refreshAfter, lead } = await patchLeadNode();
+  // This site patches by hand, and would otherwise also be told that its timer is off.
+  await read('hold --cluster --until 2030-01-01');
   lead.downLinks.add('eno2');
   assert.deepEqual(await refreshAfter(1), [6, 'unhealthy error: new: pve3, got worse']);
   assert.deepEqual(await refreshAfter(1), [6]);
