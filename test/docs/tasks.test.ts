@@ -80,11 +80,11 @@ testTask('Patch every week, with messages on your phone', {
     assert.equal(await (await reader.open()).runs(), 0);
     assert.deepEqual(listKernels(reader.world), [newKernel, newKernel]);
     assert.deepEqual(listTitles(), [
-      'test message (pve1)',
-      'planned for Sun 05:00: 2 nodes, 2 guests and 1 external machine (shop)',
+      'This is a test message (pve1)',
+      '2 nodes, 2 guests and 1 external machine will be patched on Sun 05:00 (shop)',
       'pve2 is about to reboot (shop)',
       'pve1 is about to reboot (shop)',
-      '2 nodes, 2 guests and 1 external machine patched (shop)',
+      '2 nodes, 2 guests and 1 external machine were patched (shop)',
     ]);
   },
   failures: {
@@ -100,9 +100,9 @@ testTask('Patch every week, with messages on your phone', {
       assert.equal(reader.world.node('pve2').runningKernel, newKernel);
       assert.deepEqual(listTitles().slice(2), [
         'pve2 is about to reboot (shop)',
-        'paused: pve2 is back, but its kernel has logged new errors (shop)',
-        '1 node, 2 guests and 1 external machine patched (shop)',
-        'new: pve2, got worse (shop)',
+        'pve2 is back, but its kernel has logged new errors, so patching waits for you (shop)',
+        '1 node, 2 guests and 1 external machine were patched (shop)',
+        'pve2 has got worse on its new kernel (shop)',
       ]);
     },
   },
