@@ -28,6 +28,8 @@ const alertSchema = z.object({
   sinceMs: z.number(),
   /** True once the receivers know that the machine is excluded from patching. */
   isUnwatched: z.literal(true).optional(),
+  /** True if its end has been seen but not reported yet. If it returns meanwhile, that is news. */
+  hasEnded: z.literal(true).optional(),
   /** 0.7.0 did not set this, and used the text of a remark as its key. */
   hasStableKey: z.literal(true).optional(),
   /** A receiver that accepts such a message also gets the reminders and the end. */
@@ -75,15 +77,17 @@ const reviewWaitMs = 25 * 3_600_000;
 
 export function compareAlerts(
   before: AlertState,
-  { current, covers, reminder }: AlertObservation,
+  { current, covers, reminder, defersEnds }: AlertObservation,
   nowMs: number,
 ): AlertChanges & { readonly state: AlertState } {
-  const known = new Map(before.alerts.map((alert) => [getAlertId(alert), alert]));
+  const known = new Map(before.alerts.filter(({ hasEnded }) => hasEnded !== true).map((alert) => [getAlertId(alert), alert]));
   const seen = new Map(current.map((alert) => [getAlertId(alert), alert]));
   const unseen = before.alerts.filter((alert) => !seen.has(getAlertId(alert)));
   const begun = [...seen].flatMap(([id, alert]) => (known.has(id) || !isWatched(alert) || hasLegacyRemark(before, alert) ? [] : alert));
   const alerts = [
-    ...unseen.filter((alert) => !covers(alert)),
+    ...unseen
+      .filter((alert) => !covers(alert))
+      .map((alert): Alert => (defersEnds === true && alert.source === 'machine' ? { ...alert, hasEnded: true } : alert)),
     ...[...seen].map(([id, alert]) => ({ ...alert, sinceMs: known.get(id)?.sinceMs ?? alert.sinceMs })),
   ];
   const lasting = alerts.filter(isLasting).filter(isWatched);

@@ -72,6 +72,8 @@ for (const [node, order] of [
     await runKernel(6);
     await program.ends();
     assert.equal(booted.length, 3);
+    // The end of the first fault waits for a refresh, so that no second message follows the result.
+    assert.deepEqual(await logAndRefresh(node), [`resolved: ${node}, formerly "got worse"`]);
     assert.deepEqual(await logAndRefresh(node, 'usb 1-4: device descriptor read/64, error -71'), []);
     assert.deepEqual(await logAndRefresh(node, hang), [`new: ${node}, got worse`]);
     assert.match(await read('status --verbose'), /got worse on kernel 6\.14\.11-6-pve/);
