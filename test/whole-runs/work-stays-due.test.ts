@@ -103,7 +103,7 @@ test('a container that has arrived since the approval costs only the reboot of i
 });
 
 test('the reminders of a missed start that had no approval end once the next one is approved', async () => {
-  const { program, until, type, messages, repositories } = await installUnattended(
+  const { program, until, type, messages, repositories, watch } = await installUnattended(
     { nodes: { pve1: { pending: [{ name: 'nano', to: '9' }] } } },
     '',
     `guests.patch: { type:ct: true }
@@ -117,8 +117,10 @@ schedules:
   repositories.publishSecurityFix('sudo');
   await until(37);
   program.config = `${config}\npolcy: shutdown`;
+  const endOutage = watch.beginOutage('has a typo in the file');
   await until(38);
   program.config = config;
+  endOutage();
   await until(53);
   assert.match(JSON.stringify(messages.splice(0)), /has not made up for a missed start/);
   assert.equal((await type('approve --yes --schedule monthly')).exit, 0);

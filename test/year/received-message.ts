@@ -33,8 +33,12 @@ export function listNamedMachines(text: string, { nodes, guests }: World): reado
 }
 
 /** A notice lists every machine of its plan, a result also those that went well, and a guest's problem may mention its node. */
-function isWarningAbout({ kind, severity, machines, facts }: NotificationMessage, machine: string): boolean {
+function isWarningAbout(message: NotificationMessage, machine: string): boolean {
+  const { kind, severity, machines, facts } = message;
   if (severity === 'info' || kind === 'planned' || kind === 'started' || kind === 'reboot') return false;
   if (kind === 'problems') return facts.some(({ name }) => name.includes(machine));
-  return machines?.some(({ name, outcome }) => name.startsWith(machine) && outcome !== 'done' && outcome !== 'up-to-date') ?? true;
+  return (
+    machines?.some(({ name, outcome }) => name.startsWith(machine) && outcome !== 'done' && outcome !== 'up-to-date') ??
+    `${message.outcome}\n${formatPlainTextBody(message)}`.includes(machine)
+  );
 }

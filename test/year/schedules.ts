@@ -7,6 +7,7 @@ export interface SiteSchedule {
   readonly time: string;
   readonly isDueOn: (day: number) => boolean;
   readonly isNightly: boolean;
+  readonly hasTargets: boolean;
 }
 
 /** The length of every site's Sunday window, and the time for which a start without a window may wait behind a backup or another run. */
@@ -19,6 +20,7 @@ const dayFilters: Readonly<Record<string, SiteSchedule['isDueOn']>> = { daily: (
 
 interface WrittenStarts {
   readonly schedule?: string | readonly string[];
+  readonly targets?: unknown;
   readonly schedules?: Readonly<Record<string, WrittenStarts>>;
 }
 
@@ -28,7 +30,7 @@ export function readSiteSchedules(config: string): readonly SiteSchedule[] {
     [entry.schedule ?? []].flat().map((text) => {
       const isDueOn = dayFilters[text.slice(0, -6)];
       if (isDueOn === undefined) throw new Error(`the simulated timer does not know the schedule "${text}"`);
-      return { name, time: text.slice(-5), isDueOn, isNightly: text.startsWith('daily') };
+      return { name, time: text.slice(-5), isDueOn, isNightly: text.startsWith('daily'), hasTargets: entry.targets !== undefined };
     }),
   );
 }

@@ -65,7 +65,7 @@ function listSilences(seen: Observations): readonly Silence[] {
     // The next message comes tomorrow at the earliest.
     const value = day + 1 - Math.max(firstDay, reportDay);
     // If the owner knows that the runs have stopped, the machine may wait for the reminder of that.
-    const isExplained = seen.messages.some((one) => isAboutStoppedRuns(one) && one.atMs <= atMs && getDayNumber(one.atMs) > day - 7);
+    const isExplained = seen.messages.some((one) => isAboutStoppedRuns(one) && one.atMs <= atMs && getDayNumber(one.atMs) > dueDay - 7);
     const { first, reminder } = allowedDays[waitsFor === 'run' && isExplained ? 'nothing' : waitsFor];
     const isTooLong = day + 1 > Math.max(firstDay + first, reportDay + reminder);
     const isMonthly = waitsFor === 'owner' && reportDay >= getDayNumber(exposure.fromMs);
@@ -90,9 +90,9 @@ function findDueDay(seen: Observations, exposure: Exposure, earliestDay: number)
   return isTooLate ? findRunDay(seen, exposure, runDay + 1) : runDay;
 }
 
-/** Guests belong to the nightly schedule. Nodes and approved work belong to the others, if there are any. */
+/** Guests belong to the schedules that are nightly or have targets. Nodes and approved work belong to the others, if there are any. */
 function findRunDay({ schedules }: Observations, { machine, needsApproval }: Exposure, earliestDay: number): number {
-  const own = schedules.filter(({ isNightly }) => isNightly !== (isNode(machine) || needsApproval));
+  const own = schedules.filter(({ isNightly, hasTargets }) => (isNightly || hasTargets) !== (isNode(machine) || needsApproval));
   const isDue = (day: number): boolean => (own.length > 0 ? own : schedules).some(({ isDueOn }) => isDueOn(day));
   return listDays(earliestDay, earliestDay + 35).find(isDue) ?? earliestDay;
 }

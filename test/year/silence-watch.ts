@@ -2,7 +2,7 @@
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
 import { FixTracker, type PatchPolicy } from './fix-tracker.ts';
-import { Observations } from './observations.ts';
+import { allMachines, Observations, type Condition } from './observations.ts';
 import { toReceivedMessage } from './received-message.ts';
 import type { Repositories } from './repositories.ts';
 import { readSiteSchedules } from './schedules.ts';
@@ -26,6 +26,21 @@ export class SilenceWatch {
 
   receive(message: NotificationMessage): void {
     this.seen.messages.push(toReceivedMessage(message, this.program.world));
+  }
+
+  /** States why proxroll cannot name any machine, as an event of the year would. Returns a function that ends the outage. */
+  beginOutage(text: string): () => void {
+    const { clock } = this.program;
+    const outage: Condition = {
+      kind: 'obstacle',
+      machine: allMachines,
+      text,
+      preventsMessages: true,
+      fromMs: clock.now(),
+      untilMs: Infinity,
+    };
+    this.seen.conditions.push(outage);
+    return () => void (outage.untilMs = clock.now());
   }
 
   listViolations(): readonly string[] {

@@ -1,10 +1,12 @@
 /** Three nodes with a nightly and a monthly schedule, whose timer is on. Days 10 and 17 are Sundays, and the first is the monthly night. */
+import assert from 'node:assert/strict';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import type { NotificationMessage } from '../../../src/model/notifications/message.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { SimulatedProgram } from '../../cli/simulated-program.ts';
 import { toInstantMs } from '../../year/local-time.ts';
 import { Repositories } from '../../year/repositories.ts';
+import { SilenceWatch } from '../../year/silence-watch.ts';
 import { SimSystemd } from '../../year/systemd.ts';
 
 export const newKernel = '6.14.11-9-pve';
@@ -27,11 +29,18 @@ export async function installUnattended(spec: Partial<WorldSpec> = {}, settings 
   process.env['TZ'] = 'Europe/Berlin';
   const { world, clock } = program;
   const [messages, events]: [NotificationMessage[], RunEvent[]] = [[], []];
-  program.onTold = (_receiver, message) => void messages.push(message);
   program.onRunEvent = (event) => void events.push(event);
-  const until = (day: number, time = '12:00') => clock.pass(toInstantMs(day, time) - clock.now());
-  await until(10, '03:30');
+  await clock.pass(toInstantMs(10, '03:30') - clock.now());
   const [systemd, repositories] = [new SimSystemd(program), new Repositories(world)];
+  const watch = new SilenceWatch(program, systemd, repositories);
+  program.onTold = (_receiver, message) => {
+    messages.push(message);
+    watch.receive(message);
+  };
+  const until = async (day: number, time = '12:00'): Promise<void> => {
+    await clock.pass(toInstantMs(day, time) - clock.now());
+    assert.deepEqual(watch.listViolations(), []);
+  };
   systemd.enableTimers();
   return {
     program,
@@ -40,6 +49,7 @@ export async function installUnattended(spec: Partial<WorldSpec> = {}, settings 
     events,
     repositories,
     systemd,
+    watch,
     until,
     type: (command: string) => clock.drive(systemd.run(command.split(' '))),
     listPauses: () => events.flatMap((event) => (event.type === 'run.paused' ? event.code : [])),

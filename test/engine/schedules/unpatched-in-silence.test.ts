@@ -60,6 +60,7 @@ test('a refresh that keeps failing is reported', async () => {
   await site.until(10);
   site.program.disk.files.delete('inventory/inventory.json');
   site.world.node('pve1').sickUnits.set('pve-cluster', 'failed');
+  site.watch.beginOutage('has no list of its machines');
   await site.until(19);
   assert.deepEqual(site.listReports(), ['18 this site cannot be checked for security fixes']);
   assert.match(site.readWarnings(), /The daily check for updates keeps failing/);
