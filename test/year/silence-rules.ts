@@ -53,7 +53,10 @@ function listSilences(seen: Observations): readonly Silence[] {
     if (waitsFor === 'end of hold') return [];
     // The clock starts again after the machine was off. The next morning's refresh is the first that is sure to see the fix.
     const earlier = clocks.get(exposure);
-    const runDay = earlier?.day === day - 1 ? earlier.dueDay : findDueDay(seen, exposure, day + 2);
+    const awaitedDay = earlier?.day === day - 1 ? earlier.dueDay : findDueDay(seen, exposure, day + 2);
+    // The owner has just seen the fix in a plan, and has approved it for the next run.
+    const isApprovedToday = exposure.needsApproval && seen.approvalsMs.some((ms) => ms > exposure.fromMs && getDayNumber(ms) === day);
+    const runDay = isApprovedToday ? Math.max(awaitedDay, findRunDay(seen, exposure, day + 1)) : awaitedDay;
     const dueDay = waitsFor === 'nothing' ? Math.min(runDay, day + 1) : runDay;
     clocks.set(exposure, { day, dueDay });
     const outages = seen.conditions.filter(({ preventsMessages, fromMs }) => preventsMessages === true && fromMs <= atMs);

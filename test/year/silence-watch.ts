@@ -21,6 +21,9 @@ export class SilenceWatch {
     this.seen = new Observations(readSiteSchedules(program.config));
     const fixes = new FixTracker(program.world, readPatchPolicy(program), this.seen.exposures);
     repositories.onFixMissing = (system, fix) => fixes.add(system, fix);
+    systemd.onProcessEnd = ([command], { exit }) => {
+      if (command === 'approve' && exit === 0) this.seen.approvalsMs.push(program.clock.now());
+    };
     recordUnfixedDays(program.world, systemd, fixes, this.seen);
   }
 
@@ -54,6 +57,6 @@ function readPatchPolicy(program: SimulatedProgram): PatchPolicy {
     selects: ({ kind, vmid, name }) =>
       kind === 'lxc' && program.config.includes('type:ct: ') && !new RegExp(`(${vmid}|${name}): never`).test(program.config),
     restartsForLibraries: (guest) => guest !== undefined || program.config.includes('restart_for_fixes: all'),
-    needsApproval: () => false,
+    needsApproval: (guest) => guest === undefined && program.config.includes('approved-plans'),
   };
 }
