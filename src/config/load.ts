@@ -11,6 +11,7 @@ import { resolveMachineReferences } from './references.ts';
 import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
 import { findAmbiguousYamlNumbers, removeYamlKeysCausedByTypos, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
+import { describeOversizedValue, maxConfigTokens } from './parsing/size-limits.ts';
 
 /** The size limit of the configuration file. A configuration for a thousand guests is about half this size. */
 export const maxConfigLength = 1024 * 1024;
@@ -63,9 +64,11 @@ const unicodeSpacePattern = /[\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]/g;
  */
 export function parseConfigText(text: string, file: string): LoadedConfig {
   if (text.length > maxConfigLength) return { problems: [{ file, what: tooLargeMessage }] };
-  const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
+  const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument, maxConfigTokens);
   if (!('value' in yaml)) return { problems: sortAndLimitProblems(yaml.problems, file) };
   const { value: rawValue, findPosition } = yaml;
+  const oversized = describeOversizedValue(rawValue);
+  if (oversized !== undefined) return { problems: [{ file, what: oversized }] };
   // A YAML file that is empty or contains only comments has no value, so it is treated as an empty configuration.
   const value = coerceConfigValues(rawValue ?? {});
   const parsed = configSchema.safeParse(value, schemaParseOptions);

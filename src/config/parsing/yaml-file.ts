@@ -17,7 +17,6 @@ import {
 import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
 import {
-  findExcessiveYamlNesting,
   findMarkdownFence,
   findUndecodableYamlScalars,
   findDuplicateYamlKeys,
@@ -26,6 +25,7 @@ import {
   listYamlSyntaxProblems,
   type YamlProblemAtOffset,
 } from './yaml-mistakes.ts';
+import { findOversizedYaml } from './size-limits.ts';
 
 /** Lines and columns are counted from 1. */
 export interface TextPosition {
@@ -54,8 +54,11 @@ export interface ParsedYaml {
 export function parseYamlWithPositions(
   text: string,
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
+  maxTokens = Infinity,
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
-  const problem = text.includes('\0') ? { what: findTextEncodingProblem(text) ?? '' } : findMarkdownFence(text);
+  const problem = text.includes('\0')
+    ? { what: findTextEncodingProblem(text) ?? '' }
+    : (findMarkdownFence(text) ?? findOversizedYaml(text, maxTokens));
   if (problem !== undefined) return { problems: [problem] };
   const rows = text.split('\n');
   const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendYamlTypoHint(what, rows[line - 1]) });
@@ -63,8 +66,7 @@ export function parseYamlWithPositions(
     const found = parseTree(text, adjust);
     return { ...found, problems: found.problems.map(addHint) };
   } catch (error) {
-    if (error instanceof RangeError)
-      return { problems: [{ ...findExcessiveYamlNesting(text), what: 'the YAML is nested too deeply here' }] };
+    if (error instanceof RangeError) return { problems: [{ what: 'is nested too deeply' }] };
     // The yaml library throws a ReferenceError if expanding the aliases would use too much memory.
     if (error instanceof ReferenceError)
       return { problems: [{ what: `cannot be read as YAML: ${stripSourceFromYamlError(error.message)}` }] };
@@ -77,8 +79,7 @@ function parseTree(
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
   const lines = new LineCounter();
-  // The yaml library's duplicate key check takes quadratic time, so it is disabled in favor of `findDuplicateYamlKeys`.
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
+  const document = parseWithBoundedErrors(text, lines);
   const toPosition = (offset: number): TextPosition => {
     const { line, col } = lines.linePos(offset);
     return { line, column: col };
@@ -101,6 +102,23 @@ function parseTree(
     problems: [...mistakes, ...found.map(({ at, what }) => ({ ...toPosition(at), what }))],
     findPosition: (path, at) => toPosition(findOffset(document, path.map(String), at)),
   };
+}
+
+const maxSyntaxErrors = 1000;
+
+/** The yaml library keeps an `Error` for each mistake, and their stack traces would take most of the memory. */
+function parseWithBoundedErrors(text: string, lineCounter: LineCounter): Document {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    // The library's duplicate key check takes quadratic time, so it is disabled in favor of `findDuplicateYamlKeys`.
+    const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
+    document.errors.splice(maxSyntaxErrors);
+    document.warnings.splice(maxSyntaxErrors);
+    return document;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
 }
 
 /** Converts aliases without a matching anchor to strings, because YAML would misread an unquoted `*.home.arpa` as an alias. */

@@ -1,5 +1,5 @@
 /** Finds YAML syntax errors, and text that YAML reads differently than its author intended. Follow-on errors are left out. */
-import { isMap, isPair, isScalar, Lexer, Parser, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
+import { isMap, isPair, isScalar, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
 import { findTextEncodingProblem } from '../../model/text/encoding.ts';
 import { normalizeExporterName } from '../sections/exporters.ts';
 import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
@@ -24,18 +24,6 @@ export function findMarkdownFence(text: string): SyntaxProblem | undefined {
   const line = text.split('\n').findIndex((candidate) => /^ {0,3}```/.test(candidate));
   const what = 'a Markdown fence (```) is not part of the file: remove both the opening and the closing fence';
   return line < 0 ? undefined : { line: line + 1, column: 1, what };
-}
-
-/** Returns the position at which the text is nested deeper than any real configuration. */
-export function findExcessiveYamlNesting(text: string): { readonly line?: number; readonly column?: number } {
-  const parser = new Parser();
-  for (const lexeme of new Lexer().lex(text)) {
-    for (const _ of parser.next(lexeme)) continue;
-    if (parser.stack.length < 100) continue;
-    const before = text.slice(0, parser.offset).split('\n');
-    return { line: before.length, column: (before.at(-1) ?? '').length + 1 };
-  }
-  return {};
 }
 
 export function listYamlSyntaxProblems(text: string, document: Document, lines: LineCounter): readonly SyntaxProblem[] {
