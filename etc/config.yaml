@@ -346,7 +346,7 @@
 # counts separately, and its last success is always kept. Scheduled runs with nothing to do also count
 # separately.
 # (whole number, 1 or more)
-#keep_runs: 100
+#keep_runs: 200
 
 # How long a run is kept, in days, even if there are fewer than `keep_runs`. The latest is always kept.
 # (whole number, 1 or more)
