@@ -78,7 +78,7 @@ import {
 } from '../../src/clients/linux/thin-pool.ts';
 import { kernelRouteQuery } from '../../src/stages/pve/clients/routes.ts';
 import { everyClient } from './every-client.ts';
-import { offeredVersionsQuery } from '../../src/clients/apt/offered-versions.ts';
+import { offeredVersionsQuery, securityOffersQuery } from '../../src/clients/apt/offered-versions.ts';
 import { downgradeTrialQuery } from '../../src/stages/pve/clients/downgrade.ts';
 import { runningMachinesQuery } from '../../src/stages/pve/clients/running-machines.ts';
 import { imageNamesQuery, volumePathQuery } from '../../src/stages/os-patching/clients/volume-paths.ts';
@@ -125,6 +125,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   brokenRepositoryVersionsQuery: [(name) => brokenRepositoryVersionsQuery([name], [])],
   packageRepositoriesQuery: [(name) => packageRepositoriesQuery([name])],
   offeredVersionsQuery: [offeredVersionsQuery],
+  securityOffersQuery: [(name) => securityOffersQuery([name])],
   apkUpgradeSimulationQuery: [(word) => apkUpgradeSimulationQuery({ ignored: [word] })],
   apkUpgradeArgv: [(word) => apkUpgradeArgv({ ignored: [word] })],
   autofsMapQuery: [autofsMapQuery],
@@ -325,6 +326,7 @@ const wordless = new Set([
     'guestStartArgv',
     'guestStatusQuery',
     'guestStateQuery',
+    'pastUpgradesQuery',
     'guestAgentPingQuery',
     'guestAutostartCommand',
     'guestUnlockCommand',

@@ -82,11 +82,11 @@ for (const ending of ['restored', 'accepted'])
     await type('cancel');
     await until(10);
     await type('run --yes');
-    assert.match((await type('status')).output, /Open problem of ct 110 \(old\)/);
+    assert.match((await type('status --verbose')).output, /Open problem of ct 110 \(old\)/);
     assert.match((await type('changes')).output, /pct set 110 --onboot 1/);
     if (ending === 'restored') await program.clock.drive(world.execute(world.node('pve2'), ['pct', 'set', '110', '--onboot', '1']));
     await type(ending === 'restored' ? 'updates --refresh' : 'updates 110 --accept');
-    assert.doesNotMatch((await type('status')).output, /Open problem of ct 110/);
+    assert.doesNotMatch((await type('status --verbose')).output, /Open problem of ct 110/);
   });
 
 test('the plan and the result name a stopped guest that starts because of a backup lock', async () => {
@@ -94,7 +94,7 @@ test('the plan and the result name a stopped guest that starts because of a back
   const { until, type } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
   assert.match((await type('plan')).output.replaceAll(/\s+/g, ' '), /backup lock by then: ct 110 \(old\)/);
   await until(10, '05:00');
-  const { output } = await type('status');
+  const { output } = await type('status --verbose');
   assert.match(output, /it was stopped, but the reboot of pve1 starts it/);
   assert.doesNotMatch(output, /the guest is stopped/);
 });
@@ -104,9 +104,9 @@ test('the result does not call a guest stopped that was repaired during the paus
   const { until, type, world, program } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
   world.guest(120).failsToStart = true;
   await until(10, '05:30');
-  assert.match((await type('status')).output, /is still stopped/);
+  assert.match((await type('status --verbose')).output, /is still stopped/);
   world.guest(120).failsToStart = false;
   await program.clock.drive(world.execute(world.node('pve1'), ['qm', 'start', '120']));
   await type('resume');
-  assert.doesNotMatch((await type('status')).output, /is still stopped|is stopped/);
+  assert.doesNotMatch((await type('status --verbose')).output, /is still stopped|is stopped/);
 });
