@@ -257,7 +257,7 @@ function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): Not
   return [
     `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
-    ...describeMachines('minor', order, 'is in the plan', 'are in the plan'),
+    ...describeMachines('minor', order, 'is part of this run', 'are part of this run'),
     ...describeMachines('important', hindered, 'cannot be patched, and the plan says why'),
   ];
 }

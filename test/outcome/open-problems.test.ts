@@ -8,7 +8,7 @@ import { serveProgramPages } from '../web/program-pages.ts';
 import { createSiteWithFourProblems } from './four-problems.ts';
 
 const { program } = await createSiteWithFourProblems();
-const causes = ['sonarr.service has failed', 'toomanyrequests', 'mariadb.service has failed', '99 % full'];
+const causes = ['sonarr.service is not running', 'toomanyrequests', 'mariadb.service is not running', '99 % full'];
 const count = (text: string, phrase: string): number => text.replaceAll(/\s+/g, ' ').split(phrase).length - 1;
 
 test('status begins with the verdict and four problems, names each once, and fits into 40 lines', async () => {

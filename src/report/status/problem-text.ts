@@ -102,8 +102,13 @@ function describeCause(problem: MachineProblem): string {
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
   if (faultyPool !== undefined) return headline;
   return problem.kind === 'failure'
-    ? `its update had broken it (${quote(evidence)})`
-    : `the last check found that ${quote(present ?? evidence)}`;
+    ? `its update had broken it (${quoteFirstSymptom(evidence)})`
+    : `the last check found that ${quoteFirstSymptom(present ?? evidence)}`;
+}
+
+/** The later symptoms of a verification mostly follow from the first. `proxroll updates VMID` lists them all. */
+function quoteFirstSymptom(evidence: string): string {
+  return quote(evidence.split('; ')[0] ?? '');
 }
 
 function quote(evidence: string): string {
