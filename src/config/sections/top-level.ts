@@ -170,7 +170,7 @@ export const keysSchema = z.strictObject({
   timer: enumKey(
     timerModes,
     'any-plan',
-    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan, unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. If patching the nodes would need a further restart or shutdown, nothing starts and you are notified.',
+    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan, unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. So does the reboot of a node that would interrupt a further guest. If a further node would be patched or rebooted, or a hook has changed, nothing starts and you are notified.',
   ),
   after_first_node: enumKey(
     ['continue', 'wait', 'wait-for-new-kernel'],
