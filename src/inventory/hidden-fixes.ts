@@ -1,15 +1,20 @@
 /** Finds the security fixes that a simulated upgrade does not show: those that are installed already, and those that it leaves out. */
 import { securityOffersQuery } from '../clients/apt/offered-versions.ts';
 import { pastUpgradesQuery } from '../clients/apt/past-upgrades.ts';
+import { pinnedFixesQuery } from '../clients/apt/pinned-fixes.ts';
 import type { HostShell } from '../clients/core/command.ts';
-import { runQueries, tryQuery } from '../clients/core/query.ts';
+import { optionalQuery, runQueries, tryQuery } from '../clients/core/query.ts';
 import { hostTimeQuery, uptimeQuery } from '../clients/linux/host.ts';
+import { loadedFilesQuery } from '../clients/linux/loaded-code.ts';
 import type { SecurityFix } from '../model/cves/security-fixes.ts';
 import type { PackageVersionChange } from '../model/cves/source-updates.ts';
+import type { KeptBackFix } from '../model/inventory/inventory.ts';
 import type { PackageManagerName } from '../model/packages/package-manager.ts';
 import { isProxmoxKernelPackage, stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
 import { compareVersions } from '../model/packages/version.ts';
 import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../model/query-result.ts';
+import { formatShortList } from '../model/text/format.ts';
+import { apkPinnedUpdatesQuery } from '../stages/os-patching/package-managers/apk/clients/pinned-updates.ts';
 import { dnfSecurityAdvisoriesQuery } from '../stages/os-patching/package-managers/dnf/clients/advisories.ts';
 import { rpmInstalledQuery } from '../stages/os-patching/package-managers/dnf/clients/rpm.ts';
 import { readKeptBackChanges } from './kept-back.ts';
@@ -17,7 +22,9 @@ import { readKeptBackChanges } from './kept-back.ts';
 export interface HiddenFixes {
   /** The fixes that anybody has installed lately. */
   readonly installed: readonly SecurityFix[];
-  readonly keptBack: readonly PackageVersionChange[];
+  readonly keptBack: readonly KeptBackFix[];
+  /** With apk, the system's files that processes still use after they were replaced. */
+  readonly replacedFiles?: QueryResult<readonly string[]>;
 }
 
 export const noHiddenFixes: HiddenFixes = { installed: [], keptBack: [] };
@@ -30,13 +37,17 @@ export function readHiddenFixes(
   isThorough: boolean,
 ): Promise<QueryResult<HiddenFixes>> {
   if (manager === 'apt') return readAptFixes(hostShell, available, isThorough);
-  return manager === 'dnf' ? readDnfFixes(hostShell, available) : Promise.resolve(knownValue(noHiddenFixes));
+  return manager === 'dnf' ? readDnfFixes(hostShell, available) : readApkFixes(hostShell, available);
 }
 
 /** The security repository is asked too, because minimal systems install no changelogs. */
 async function readAptFixes(hostShell: HostShell, available: PackageSet, isThorough: boolean): Promise<QueryResult<HiddenFixes>> {
-  const upgrades = await tryQuery(hostShell, pastUpgradesQuery(isThorough));
+  const { upgrades, pinned } = await runQueries(hostShell, {
+    upgrades: optionalQuery(pastUpgradesQuery(isThorough)),
+    pinned: optionalQuery(pinnedFixesQuery),
+  });
   if (!upgrades.known) return upgrades;
+  if (!pinned.known) return pinned;
   const keptBack = await readKeptBackChanges(hostShell, available.keptBack);
   const names = [...new Set([...upgrades.value.filter(({ namesFix }) => !namesFix), ...keptBack].map(({ name }) => name))];
   const offers = names.length === 0 ? knownValue([]) : await tryQuery(hostShell, securityOffersQuery(names));
@@ -48,9 +59,41 @@ async function readAptFixes(hostShell: HostShell, available: PackageSet, isThoro
       );
     return {
       installed: upgrades.value.filter((upgrade) => upgrade.namesFix || bringsFix(upgrade)).map(({ name, to }) => ({ name, version: to })),
-      keptBack: keptBack.filter(bringsFix),
+      keptBack: [...keptBack.filter(bringsFix), ...pinned.value],
     };
   });
+}
+
+async function readApkFixes(hostShell: HostShell, { changes, withheld = [] }: PackageSet): Promise<QueryResult<HiddenFixes>> {
+  const { pinned, loaded } = await runQueries(hostShell, {
+    pinned: optionalQuery(apkPinnedUpdatesQuery),
+    loaded: optionalQuery(loadedFilesQuery),
+  });
+  // A constraint such as `nginx~1.28` allows some updates.
+  const offered = new Set([...changes, ...withheld].map(({ name }) => name));
+  return mapQueryResult(pinned, (updates) => ({
+    installed: [],
+    keptBack: updates.filter(({ name }) => !offered.has(name)),
+    replacedFiles: mapQueryResult(loaded, ({ replaced }) => replaced.filter((path) => !/^\/(opt|usr\/local)\//.test(path))),
+  }));
+}
+
+/** Adds the old code that only the refresh looks for to the reasons that a run knows. */
+export function addReplacedFiles(
+  reasons: QueryResult<readonly string[]>,
+  hidden: QueryResult<HiddenFixes>,
+): QueryResult<readonly string[]> {
+  const files = hidden.known ? hidden.value.replacedFiles : undefined;
+  if (files?.known !== true || files.value.length === 0) return reasons;
+  const names = new Set(
+    files.value.map((path) =>
+      path
+        .slice(path.lastIndexOf('/') + 1)
+        .slice(0, 80)
+        .replaceAll(/[^\w.+-]/g, '?'),
+    ),
+  );
+  return mapQueryResult(reasons, (known) => [...known, `running programs still use the old ${formatShortList([...names])}`]);
 }
 
 async function readDnfFixes(hostShell: HostShell, { changes, withheld = [] }: PackageSet): Promise<QueryResult<HiddenFixes>> {

@@ -63,7 +63,7 @@ import type { RichText } from '../model/text/rich-text.ts';
 import { withRestartRisks } from '../stages/os-patching/restart-need/restart-risks.ts';
 import { findRestartObstacle } from '../model/restart-facts/restart-risks.ts';
 import { ociContainerSkipReason } from '../stages/os-patching/machine/command-only.ts';
-import { noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { addReplacedFiles, noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
 import { recordFixes } from './record-fixes.ts';
 
 export interface InspectionContext {
@@ -232,6 +232,7 @@ async function inspectGuestOrMachine(
     driver.name === 'apt'
       ? await readMachineCves(hostShell, observed.available, previous, runtime.ports, fetchChangelogs)
       : { changelogs: [], fixes: [] };
+  const restartReasons = addReplacedFiles(observed.restart, hidden);
   const reading: UpdateReading = {
     ...describePackages(
       observed.available,
@@ -242,10 +243,10 @@ async function inspectGuestOrMachine(
     ),
     listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
     heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),
-    restartReasons: observed.restart,
-    ...(findRestartBlocker(machine) === undefined && observed.awaitsNextRestart !== true
+    restartReasons,
+    ...(findRestartBlocker(machine) === undefined && observed.awaitsNextRestart !== true && driver.securityMarks !== 'none'
       ? {}
-      : describeManualRestart(observed.restart, adviseRestart(machine))),
+      : describeManualRestart(restartReasons, adviseRestart(machine))),
     ...omitUndefined({ rejectedVersions: rejected.value }),
   };
   const isContainer = machine.guest?.kind === 'lxc';

@@ -4,9 +4,9 @@ import { tryQuery } from '../clients/core/query.ts';
 import { readCodeInUse } from '../engine/cves/code-in-use.ts';
 import { listTrackedFixes } from '../engine/cves/unused-fixes.ts';
 import type { PackagesInUseFacts } from '../model/cves/fix-state.ts';
-import type { PackageVersionChange, SourceUpdateCves } from '../model/cves/source-updates.ts';
+import type { SourceUpdateCves } from '../model/cves/source-updates.ts';
 import { advanceFixHistory, needsPackageFacts, type FixObservation } from '../model/inventory/fix-history.ts';
-import type { FixVersion, InventoryRow, UpdateReading } from '../model/inventory/inventory.ts';
+import type { FixVersion, InventoryRow, KeptBackFix, UpdateReading } from '../model/inventory/inventory.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import type { StateStore } from '../ports/store.ts';
 import type { PackageManagerDriver } from '../stages/os-patching/package-managers/driver.ts';
@@ -26,7 +26,7 @@ export interface FixSources extends Pick<FixObservation, 'isContainer' | 'runnin
 
 export async function recordFixes(row: ReadRow, sources: FixSources, store: StateStore): Promise<ReadRow> {
   const { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer, runningKernel } = sources;
-  const { installed, keptBack } = valueOrDefault(hidden, noHiddenFixes);
+  const { installed, keptBack, replacedFiles } = valueOrDefault(hidden, noHiddenFixes);
   const namingCves = changelogs.flatMap(({ cves, packages }) => (valueOrDefault(cves, []).length > 0 ? packages : []));
   const reading: UpdateReading = {
     ...addKeptBackFixes(row.reading, [...namingCves.filter(({ name }) => row.reading.keptBack.includes(name)), ...keptBack]),
@@ -39,7 +39,7 @@ export async function recordFixes(row: ReadRow, sources: FixSources, store: Stat
     isContainer,
     runningKernel,
   };
-  const facts = needsPackageFacts(previous, observation) ? await readPackageFacts(hostShell, driver) : undefined;
+  const facts = needsPackageFacts(previous, observation) ? await readPackageFacts(hostShell, driver, replacedFiles) : undefined;
   const looksHealthy = reading.restartReasons.known && reading.restartReasons.value.length === 0;
   const restartReasons =
     !hidden.known && looksHealthy ? unknownValue(`its security fixes cannot be listed: ${hidden.why}`) : reading.restartReasons;
@@ -52,24 +52,31 @@ function listKernelBehindPin({ kernelPin }: UpdateReading): readonly FixVersion[
   return [{ name: `proxmox-kernel-${kernelPin.newest}`, version: kernelPin.newest.replace(/-pve$/, '').replace('-bpo', '~bpo') }];
 }
 
-/** dnf does not mention a package that is locked or excluded, so such a package is added as one on hold. */
-function addKeptBackFixes(reading: UpdateReading, fixes: readonly PackageVersionChange[]): UpdateReading {
+/** No simulation mentions a package that is pinned, locked or excluded, so such a package is added as one on hold. */
+function addKeptBackFixes(reading: UpdateReading, fixes: readonly KeptBackFix[]): UpdateReading {
   if (fixes.length === 0) return reading;
   const byName = new Map(fixes.map((fix) => [fix.name, fix]));
-  const locked = [...byName.keys()].filter((name) => !reading.keptBack.includes(name));
+  const locked = [...byName.values()].flatMap(({ name, pinnedIn }) =>
+    pinnedIn !== undefined || !reading.keptBack.includes(name) ? name : [],
+  );
   return {
     ...reading,
     keptBackFixes: [...byName.values()],
-    keptBack: [...reading.keptBack, ...locked],
-    heldPackages: [...reading.heldPackages, ...locked],
+    keptBack: [...new Set([...reading.keptBack, ...locked])],
+    heldPackages: [...new Set([...reading.heldPackages, ...locked])],
   };
 }
 
-/** apk records neither which updates are fixes nor when it has installed them, so what is installed counts as in use. */
-async function readPackageFacts(hostShell: HostShell, driver: PackageManagerDriver): Promise<PackagesInUseFacts | undefined> {
+/** apk does not record when it has installed a package, so any replaced file in memory counts against all updates not yet seen in use. */
+async function readPackageFacts(
+  hostShell: HostShell,
+  driver: PackageManagerDriver,
+  replacedFiles: HiddenFixes['replacedFiles'],
+): Promise<PackagesInUseFacts | undefined> {
   if (driver.securityMarks !== 'none') return (driver.readPackagesInUse ?? readCodeInUse)(hostShell);
   const packages = await tryQuery(hostShell, driver.installedQuery);
   if (!packages.known) return undefined;
   const installed = new Map(packages.value.map(({ name, version }) => [name, { version, sourceVersion: version }]));
-  return { installed, changedSinceBoot: knownValue([]), outdatedInMemory: knownValue([]) };
+  const outdated = knownValue(replacedFiles?.known === true && replacedFiles.value.length === 0 ? [] : [...installed.keys()]);
+  return { installed, changedSinceBoot: outdated, outdatedInMemory: outdated };
 }

@@ -5,9 +5,13 @@ import type { SimNode } from '../../sim/hosts/node.ts';
 import { applyPackageInstall } from '../../sim/packages/apt.ts';
 import { parseScenario } from '../../sim/scenario/scenario.ts';
 import { readInventory } from '../../src/engine/inventory/inventory-file.ts';
+import { explainExposure } from '../../src/model/inventory/exposure-advice.ts';
+import { judgeExposures, type Judgement } from '../../src/model/inventory/exposure-rule.ts';
 import { describeExposure } from '../../src/model/inventory/exposure-text.ts';
 import { listExposures } from '../../src/model/inventory/exposure.ts';
 import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
+import { summarizeMachine } from '../../src/model/inventory/machine-summary.ts';
+import { assessInventoryRow } from '../../src/model/inventory/status.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 
 const dayMs = 86_400_000;
@@ -106,4 +110,59 @@ test('a release without support is exposed, and its missing repository names the
   const { out } = await program.calls(['updates', 'wiki']);
   assert.match(out.replaceAll(/\s+/g, ' '), /support for debian 10 ended on 2024-06-30, and it gets no updates from/i);
   assert.doesNotMatch(out, /repair or remove/i);
+});
+
+const apkUpdate = { name: 'libssl3', from: '3.5.1-r0', to: '3.5.1-r1' };
+
+function judgeAfterAMonth(row: InventoryRow, program: SimulatedProgram): Judgement {
+  const facts = {
+    nowMs: program.clock.now() + 30 * dayMs,
+    isTimerOn: true,
+    schedules: [],
+    isTimetableNew: false,
+    clusterHolds: [],
+    kernelSeriesDays: 0,
+    leadDays: 0,
+    isRefresh: true,
+    isRefreshFailing: false,
+    excusedUntilMs: {},
+  };
+  return judgeExposures(row, facts).find(({ exposure }) => 'packages' in exposure) ?? assert.fail();
+}
+
+test('an update behind a pin counts like a held one, and the advice names the pin', async () => {
+  const program = await createProgram({ pending: [apkUpdate], held: ['libssl3'], system: 'alpine' });
+  const row = await refreshRow(program);
+  const judgement = judgeAfterAMonth(row, program);
+  assert.deepEqual([judgement.level, assessInventoryRow(row, program.clock.now()).status], ['choice', 'updates']);
+  assert.deepEqual(explainExposure(judgement, row, { statuses: [] }), [
+    'a possible security fix for libssl3 is blocked by a pin',
+    'on wiki, change or remove the pin in /etc/apk/world',
+  ]);
+  getGuestSystem(program).apt.held = [];
+  assert.deepEqual(await refresh(program), ['0 days: a possible security fix for libssl3 is not installed yet']);
+});
+
+test('old code after an update of apk shows in the row until a restart, and alarms nobody', async () => {
+  const program = await createProgram({ pending: [apkUpdate], system: 'alpine' });
+  await refresh(program);
+  await program.runs();
+  assert.deepEqual(await refresh(program), ['0 days: a possible security fix for libssl3 is installed, but not in use until a restart']);
+  const row = await refreshRow(program);
+  const { label, level } = summarizeMachine(assessInventoryRow(row, program.clock.now()), undefined, program.clock.now());
+  assert.deepEqual([label, level, judgeAfterAMonth(row, program).level], ['restart needed', 'routine', 'row-only']);
+  getGuestSystem(program).bootedAtMs = program.world.timers.now();
+  assert.deepEqual(await refresh(program), []);
+});
+
+test('the files of a machine are removed once two refreshes have missed it', async () => {
+  const program = await createProgram({ pending: [fix] });
+  const store = program.disk.open();
+  const countFiles = async (): Promise<number> => {
+    await program.calls(['updates', '--refresh']);
+    return [...(await store.list('security-fixes')), ...(await store.list('changelogs'))].filter((name) => name.includes('wiki')).length;
+  };
+  assert.deepEqual([await countFiles(), await countFiles()], [2, 2]);
+  program.world.guests.delete(program.world.guest(120));
+  assert.deepEqual([await countFiles(), await countFiles()], [2, 0]);
 });

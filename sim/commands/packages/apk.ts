@@ -16,6 +16,15 @@ function toApkVersion(version: string): string {
   return /^\d[^-]*(?:-r\d+)?$/.test(version) ? version : `${version.replaceAll('-', '.')}-r0`;
 }
 
+/** A held package stands for one with a version constraint in apk's world. */
+export function printPinnedUpdates(process: SimProcess): number {
+  const { held, pending } = process.node.apt;
+  if (held.length > 0) process.out(`${'Installed:'.padEnd(42)}Available:`);
+  for (const { name, from, to } of pending)
+    if (from !== undefined && held.includes(name)) process.out(`${`${name}-${toApkVersion(from)}`.padEnd(40)}< ${toApkVersion(to)} `);
+  return 0;
+}
+
 export function simulateApk(process: SimProcess): number | Promise<number> {
   const { argv, node, world } = process;
   const ended = (): number => {

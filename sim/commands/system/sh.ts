@@ -42,6 +42,9 @@ import { deviceRolesScript } from '../../../src/stages/pve/clients/boot/kernel-d
 import { printDeviceRoles } from './dmesg.ts';
 import { printUnlockedItems } from '../storage/unlocked.ts';
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
+import { aptPolicyScript } from '../../../src/clients/apt/pinned-fixes.ts';
+import { apkPinnedUpdatesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/pinned-updates.ts';
+import { printPinnedUpdates } from '../packages/apk.ts';
 import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
@@ -65,6 +68,9 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === unlockedItemsScript) return printUnlockedItems(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === pastUpgradesScript) return printPastUpgrades(process);
+  // A simulated machine has no apt preferences of its own.
+  if (flag === '-c' && script === aptPolicyScript) return 0;
+  if (flag === '-c' && script === apkPinnedUpdatesScript) return printPinnedUpdates(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);

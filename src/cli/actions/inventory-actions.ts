@@ -4,6 +4,7 @@ import { JournalDamagedError } from '../../engine/journal/journal.ts';
 import { listUnfinishedRuns } from '../../engine/stored-runs/stored-runs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
+import { expireMachineFiles } from '../../engine/cves/expire-files.ts';
 import { saveRefreshedInventory } from '../../inventory/save.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
@@ -57,7 +58,10 @@ export function createInventoryActions(
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
     listener.onProblemsReviewed?.(cluster);
     await listener.waitForPending();
-    await saveRefreshedInventory(runtime.ports, inventory);
+    const previous = await readInventory(store);
+    const saved = await saveRefreshedInventory(runtime.ports, inventory);
+    // An unfinished run knows its machines by the names in its plan.
+    if (previous.known && reason === undefined && paused.length === 0) await expireMachineFiles(store, previous.value, saved);
     return reason && `the package lists were not refreshed, because ${reason}`;
   };
   const reportExposure = async (attempt?: { readonly error?: string }): Promise<void> => {

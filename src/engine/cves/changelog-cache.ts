@@ -40,8 +40,10 @@ export function getMachineFileName(machine: string): string {
   return `${machine.replaceAll(/[^A-Za-z0-9]+/g, '-').slice(0, 60)}-${hash}.json`;
 }
 
+export const changelogCacheFolder = 'changelogs';
+
 function getCachePath(machine: string): string {
-  return `changelogs/${getMachineFileName(machine)}`;
+  return `${changelogCacheFolder}/${getMachineFileName(machine)}`;
 }
 
 /** Returns the cached entries, oldest first. A damaged file counts as empty, so its changelogs are read again. */

@@ -89,8 +89,10 @@ export async function trackNewFixes(store: StateStore, machine: string, found: r
   return addSecurityFixes(before, found).length > before.length;
 }
 
+export const trackedFixesFolder = 'security-fixes';
+
 export function getTrackedFixesPath(machine: string): string {
-  return `security-fixes/${getMachineFileName(machine)}`;
+  return `${trackedFixesFolder}/${getMachineFileName(machine)}`;
 }
 
 async function readTrackedFixes(store: StateStore, machine: string): Promise<StoredFixes> {

@@ -97,7 +97,9 @@ const rowSchema = z.object({
       unnamedUpdates: count.exactOptional(),
       marksNoFixes: z.literal(true).exactOptional(),
       keptBack: z.array(text),
-      keptBackFixes: z.array(updateSchema.pick({ name: true, from: true, to: true })).exactOptional(),
+      keptBackFixes: z
+        .array(updateSchema.pick({ name: true, from: true, to: true }).extend({ pinnedIn: text.exactOptional() }))
+        .exactOptional(),
       heldPackages: z.array(text),
       restartReasons: queryResult(z.array(text)),
       manualRestartAdvice: advice.exactOptional(),

@@ -61,6 +61,8 @@ export function explainExposure(
     case 'out-of-support':
       return [what, 'upgrade it to a supported release'];
     case 'package-hold':
+      if (exposure.kind === 'held' && exposure.pinnedIn !== undefined)
+        return [what, rich`on ${row.name}, change or remove the pin in ${exposure.pinnedIn}`];
       return [what, rich`to release the hold, run on ${row.name}: ${cmd`apt-mark unhold ${packages}`}`];
     case 'kernel-pin':
       return [what, rich`to boot the newest kernel next time, run on ${row.name}: ${cmd`proxmox-boot-tool kernel unpin`}`];

@@ -87,6 +87,9 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
   const excuse = (level: ExposureLevel, cause: ExposureCause): Decision => ({ level, cause, countsFromMs: nowMs });
   if (!row.enrolled || row.exclusion !== undefined) return excuse('row-only', 'none');
   if (row.isStopped === true) return { level: 'row-only', cause: 'none', countsFromMs: facts.isRefresh ? nowMs : fromMs };
+  // Most updates of apk leave old code running, and nothing says which of them are fixes.
+  if (exposure.kind === 'needs-restart' && exposure.mayBeOrdinary === true)
+    return { level: 'row-only', cause: 'manual-restart', countsFromMs: exposure.sinceMs };
 
   const ownHoldEndMs = row.hold === undefined ? -Infinity : (row.hold.untilMs ?? Infinity);
   const choice = findChoice(exposure);

@@ -19,7 +19,7 @@ function describeReason(reason: MissingFixReason): string {
     case 'pending':
       return 'not installed yet';
     case 'held':
-      return 'blocked by a package hold';
+      return reason.pinnedIn === undefined ? 'blocked by a package hold' : 'blocked by a pin';
     case 'kept-back':
       return 'kept back by the package manager';
     case 'withheld':

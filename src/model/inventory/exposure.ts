@@ -4,6 +4,7 @@
  */
 import { omitUndefined } from '../omit-undefined.ts';
 import { isProxmoxKernelPackage, type WithholdingCause } from '../packages/package-set.ts';
+import { compareVersions } from '../packages/version.ts';
 import type { RichText } from '../text/rich-text.ts';
 import type { InventoryRow, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
 import { assessInventoryRow, getSupportEndMs, hasSupportEnded, maxInventoryAgeMs } from './status.ts';
@@ -13,8 +14,8 @@ import { getFixName, listOfferedFixes } from './offered-fixes.ts';
 export type MissingFixReason =
   /** Nothing about the package keeps a run from installing it. */
   | { readonly kind: 'pending' }
-  /** The package is on hold in the machine's package manager. */
-  | { readonly kind: 'held' }
+  /** The package is on hold or pinned in the machine's package manager. */
+  | { readonly kind: 'held'; readonly pinnedIn?: string }
   | { readonly kind: 'kept-back' }
   | { readonly kind: 'withheld'; readonly cause: WithholdingCause }
   /** The `upgrade` setting leaves it out. */
@@ -68,7 +69,7 @@ function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Expos
   const groups = new Map<string, { readonly reason: MissingFixReason; readonly sinceMs: number; readonly names: Set<string> }>();
   for (const fix of [...open].sort((a, b) => a.firstSeenAtMs - b.firstSeenAtMs)) {
     const reason = explainMissingFix(fix, updates.get(fix.name), reading);
-    const key = reason.kind === 'withheld' ? reason.cause : reason.kind;
+    const key = reason.kind === 'withheld' ? reason.cause : ((reason.kind === 'held' ? reason.pinnedIn : undefined) ?? reason.kind);
     const group = groups.get(key) ?? { reason, sinceMs: fix.firstSeenAtMs, names: new Set<string>() };
     group.names.add(fix.name);
     groups.set(key, group);
@@ -81,17 +82,25 @@ function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Expos
   }));
 }
 
-function explainMissingFix({ name, isInstalled }: OpenFix, update: PendingUpdate | undefined, reading: UpdateReading): MissingFixReason {
+function explainMissingFix(
+  { name, version, isInstalled }: OpenFix,
+  update: PendingUpdate | undefined,
+  reading: UpdateReading,
+): MissingFixReason {
   const { manualRestartAdvice, heldPackages, keptBack, kernelPin } = reading;
   const isIn = (names: readonly string[]): boolean => names.some((other) => getFixName(other) === name);
   if (isInstalled === true && kernelPin !== undefined && isProxmoxKernelPackage(name))
     return { kind: 'kernel-pinned', kernel: kernelPin.kernel };
   if (isInstalled === true) return { kind: 'needs-restart', ...omitUndefined({ manualRestartAdvice }) };
-  if (isIn(heldPackages)) return { kind: 'held' };
+  const fixes = reading.keptBackFixes ?? [];
+  const own = fixes.find((fix) => getFixName(fix.name) === name);
+  // A pin may allow an earlier fix than the one that it blocks.
+  const passesPin = own?.pinnedIn !== undefined && update !== undefined && compareVersions(update.to, version) >= 0;
+  if (isIn(heldPackages) && !passesPin) return { kind: 'held', ...omitUndefined({ pinnedIn: own?.pinnedIn }) };
   if (update?.withheld !== undefined) return { kind: 'withheld', cause: update.withheld.cause };
   // apt also keeps back what needs the same version of a held package, such as the other packages of its source.
-  const fixes = reading.keptBackFixes ?? [];
-  const version = fixes.find((fix) => getFixName(fix.name) === name)?.to;
-  if (isIn(keptBack)) return { kind: fixes.some((fix) => fix.to === version && heldPackages.includes(fix.name)) ? 'held' : 'kept-back' };
+  const blocker = fixes.find((fix) => fix.to === own?.to && heldPackages.includes(fix.name));
+  if (isIn(keptBack) && !passesPin)
+    return blocker === undefined ? { kind: 'kept-back' } : { kind: 'held', ...omitUndefined({ pinnedIn: blocker.pinnedIn }) };
   return { kind: update?.skippedByConfig === true ? 'left-out' : 'pending' };
 }

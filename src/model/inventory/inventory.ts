@@ -148,7 +148,7 @@ export interface UpdateReading {
   /** The packages that have an update which apt does not install, for example because they are on hold. */
   readonly keptBack: readonly string[];
   /** Those of `keptBack` whose update is a security fix. The field is missing if there are none. */
-  readonly keptBackFixes?: readonly Pick<PendingUpdate, 'name' | 'from' | 'to'>[];
+  readonly keptBackFixes?: readonly KeptBackFix[];
   /** The packages on hold (`apt-mark hold`), with or without an update. */
   readonly heldPackages: readonly string[];
   /** Why the machine needs a restart. The list is empty if it needs none. */
@@ -159,6 +159,11 @@ export interface UpdateReading {
   readonly kernelPin?: OutdatedKernelPin;
   /** The rejected versions that the machine still has. The field is missing if there are none. */
   readonly rejectedVersions?: readonly string[];
+}
+
+export interface KeptBackFix extends Pick<PendingUpdate, 'name' | 'from' | 'to'> {
+  /** The files or the setting in which the owner has pinned the package. */
+  readonly pinnedIn?: string;
 }
 
 /** `unclassified` means that the vendor does not say which of its updates fix vulnerabilities, as is the case with Proxmox. */

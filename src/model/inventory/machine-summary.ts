@@ -127,8 +127,9 @@ function describeManualWork(
   if (kernelPin !== undefined) return 'it stays on an old kernel';
   if (row.reading?.rejectedVersions !== undefined) return 'it uses a rejected version';
   if (exposures.some(outlastsRuns)) return 'a security fix is held back';
-  // A node gets its restart with the next kernel.
-  return row.kind !== 'node' && needsRestart === true && row.reading?.manualRestartAdvice !== undefined ? 'no run restarts it' : undefined;
+  // A node gets its restart with the next kernel, and with apk the old code is not known to lack a fix.
+  if (row.kind === 'node' || row.reading?.marksNoFixes === true) return undefined;
+  return needsRestart === true && row.reading?.manualRestartAdvice !== undefined ? 'no run restarts it' : undefined;
 }
 
 function outlastsRuns(exposure: Exposure): boolean {

@@ -244,9 +244,10 @@ export function isRecent(atMs: number, nowMs: number): boolean {
 }
 
 function countUpdates(
-  { updates, keptBack, keptBackFixes = [], unnamedUpdates = 0 }: UpdateReading,
+  { updates, keptBack, keptBackFixes: possibleFixes = [], marksNoFixes, unnamedUpdates = 0 }: UpdateReading,
   history: FixHistory | undefined,
 ): UpdateCounts {
+  const keptBackFixes = marksNoFixes === true ? [] : possibleFixes;
   const security = updates.filter((update) => update.class === 'security');
   const blocked = keptBackFixes.flatMap(
     ({ name }) => history?.open.filter((fix) => fix.name === stripArchitecture(name) && fix.isInstalled !== true) ?? [],

@@ -81,6 +81,7 @@ function redactReading(reading: UpdateReading): UpdateReading {
     updates: updates.map((update) => ({ name: '', to: '', class: update.class, firstSeenAtMs: update.firstSeenAtMs })),
     ...omitUndefined({
       isCommandOnly: reading.isCommandOnly,
+      marksNoFixes: reading.marksNoFixes,
       unnamedUpdates,
       kernelPin,
       keptBackFixes: reading.keptBackFixes?.map(() => ({ name: '', from: '', to: '' })),

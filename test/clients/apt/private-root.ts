@@ -46,7 +46,7 @@ export async function withPrivateAptRoot<T>(
   }
 }
 
-function formatStanzas(packages: readonly string[], more: string): string {
+export function formatStanzas(packages: readonly string[], more: string): string {
   return packages
     .map((text) => {
       const [head = '', ...fields] = text.split('; ');

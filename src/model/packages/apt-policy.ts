@@ -1,0 +1,78 @@
+/** Tells the pins that keep a security fix away from those that only choose between repositories. */
+import type { KeptBackFix } from '../inventory/inventory.ts';
+import { formatShortList } from '../text/format.ts';
+import { isProxmoxKernelPackage, stripArchitecture } from './package-set.ts';
+import { compareVersions } from './version.ts';
+
+export interface AptPolicy {
+  /** The `Package` field of each pin, and the file or setting that has it. */
+  readonly pins: readonly { readonly place: string; readonly patterns: readonly string[] }[];
+  /** The machine's release. A derivative also names the one that it is based on. */
+  readonly codenames: readonly string[];
+  readonly packages: readonly PackagePolicy[];
+}
+
+interface PackagePolicy {
+  readonly name: string;
+  readonly installed: string;
+  readonly candidate: string;
+  /** Newest first. */
+  readonly offers: readonly { readonly version: string; readonly repository: PolicyRepository }[];
+}
+
+export interface PolicyRepository {
+  readonly priority: number;
+  readonly origin: string;
+  readonly suite: string;
+  readonly codename: string;
+  readonly label: string;
+}
+
+/** This is `Pin-Priority: never`, with which Ubuntu lists the repositories that need a subscription. */
+const disabledPriority = -32_768;
+
+export function selectPinnedFixes({ pins, codenames, packages }: AptPolicy): readonly KeptBackFix[] {
+  return packages.flatMap((policy) => {
+    const { name, installed, candidate } = policy;
+    const to = isProxmoxKernelPackage(name) ? findNewestKernel(policy) : findNewestFix(policy, codenames);
+    const isHidden = to !== undefined && compareVersions(to, installed) > 0 && compareVersions(to, candidate) > 0;
+    return isHidden ? { name, from: installed, to, pinnedIn: locatePin(stripArchitecture(name), pins) } : [];
+  });
+}
+
+/** Every kernel of a series counts as a fix, but not one from a repository with a lower priority, such as that for tests. */
+function findNewestKernel({ name, offers }: PackagePolicy): string | undefined {
+  const highest = offers.reduce((priority, { repository }) => Math.max(priority, repository.priority), -Infinity);
+  return /-kernel-\d/.test(name) ? offers.find(({ repository }) => repository.priority === highest)?.version : undefined;
+}
+
+/** A package that follows backports or another vendor gets its fixes from there. */
+function findNewestFix({ candidate, offers }: PackagePolicy, codenames: readonly string[]): string | undefined {
+  const fix = offers.find(({ repository }) => isSecurityRepository(repository, codenames));
+  if (fix === undefined) return undefined;
+  const followed = offers.filter(({ version }) => version === candidate);
+  const isOfDistribution = ({ repository }: (typeof offers)[number]): boolean =>
+    getVendor(repository) === getVendor(fix.repository) && !repository.suite.includes('-backports');
+  return followed.length === 0 || followed.some(isOfDistribution) ? fix.version : undefined;
+}
+
+function isSecurityRepository({ priority, suite, codename, label }: PolicyRepository, codenames: readonly string[]): boolean {
+  const isOwnRelease = codenames.length === 0 || codenames.includes(codename.replace(/-.*/, ''));
+  return isOwnRelease && priority !== disabledPriority && [suite, codename, label].some((field) => /-security$/i.test(field));
+}
+
+function getVendor({ origin }: PolicyRepository): string {
+  return origin.startsWith('UbuntuESM') ? 'Ubuntu' : origin;
+}
+
+/** apt does not say which pin has decided. Those that name the package come first, then those whose pattern may cover it. */
+function locatePin(name: string, pins: AptPolicy['pins']): string {
+  const namesPackage = (pattern: string): boolean => {
+    const [start = '', rest] = pattern.replace(/^src:/, '').replace(/:.*/, '').split(/[*?[]/, 2);
+    return rest === undefined ? start === name : start !== '' && name.startsWith(start);
+  };
+  const naming = pins.filter(({ patterns }) => patterns.some(namesPackage));
+  const possible = pins.filter(({ patterns }) => patterns.some((pattern) => /^(src:|[*?[/])/.test(pattern)));
+  const likeliest = [naming, possible].find(({ length }) => length > 0) ?? pins;
+  return formatShortList([...new Set(likeliest.map(({ place }) => place))]);
+}
