@@ -110,3 +110,12 @@ test('the advice for a slow shutdown raises the timeout and keeps the start orde
   await until(10, '05:00');
   assert.match((await type('status --verbose')).output, /qm set 201 --startup order=2,up=30,down=600/);
 });
+
+test('a skipped reboot is explained by its obstacle, not by its reasons', async () => {
+  const guests = { 201: { name: 'accounts', on: 'pve1', shutdownMs: 60 * 60_000 } };
+  const { until, type } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, 'guests.policy: { 201: shutdown }', weekly);
+  await until(10, '05:00');
+  const status = (await type('status')).output.replaceAll(/\s+/g, ' ');
+  assert.match(status, /Its reboot was skipped, because vm 201 .* failed to shut down .* shut that guest down yourself/);
+  assert.doesNotMatch(status, /is installed/);
+});

@@ -8,12 +8,15 @@ import { judgeTurn } from '../outcome/turn-result.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
+import { findNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
 
 const downCodes: readonly CauseCode[] = ['guest.lost', 'reboot.deadline', 'rejoin.deadline'];
 
 export function buildTurnBrief(notes: readonly Cause[], title: string, state: RunState): TurnBrief | undefined {
   const [first] = notes;
   if (first === undefined) return undefined;
+  const limit = first.code === 'restart.due' ? findNodeLimit(state, title) : undefined;
+  if (limit !== undefined) return describeSkippedReboot(limit);
   const advised = notes.find(({ advice, copy }) => advice !== undefined && copy === undefined);
   return {
     headline: first.headline,
@@ -25,6 +28,18 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
       rollback: findRollback(title, state),
     } as const),
+  };
+}
+
+/** The obstacle matters to the owner, and the reasons for the reboot do not. */
+function describeSkippedReboot({ headline, evidence, stuckGuests = [] }: NodeLimit): TurnBrief {
+  const guests = stuckGuests.length === 1 ? 'that guest' : 'those guests';
+  return {
+    headline: `its reboot was skipped, because ${headline}`,
+    ...omitUndefined({
+      evidence: evidence || undefined,
+      setback: stuckGuests.length === 0 ? undefined : `to get past that, shut ${guests} down yourself before the next run`,
+    }),
   };
 }
 

@@ -12,7 +12,7 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { findRemainingObstacle } from '../../stages/pve/preflight-checks/node-limits.ts';
 import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 
-const endedCause = 'the timer had to skip its update or reboot, for an obstacle that has gone since';
+const endedCause = 'the timer had to skip its update or reboot, but nothing is in the way any more';
 const unfinishedRunCause = 'the timer had to skip its update or reboot, and a later run has not ended';
 
 /** The problem stays open until the node is patched. Only its cause and advice change. */

@@ -112,7 +112,7 @@ function quoteFirstSymptom(evidence: string): string {
 }
 
 function quote(evidence: string): string {
-  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength);
+  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}…$/, '…');
 }
 
 function describeConsequence({ kind, evidence, facts = {} }: MachineProblem, nowMs: number): string | undefined {

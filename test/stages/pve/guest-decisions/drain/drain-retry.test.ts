@@ -33,7 +33,7 @@ const failed: FailedDrain = {
   guests: [{ vmid: 101, method: 'live-migration' }],
 };
 const delayMs = 561_600_000;
-const delayReason = 'another attempt would interrupt other guests first, so the timer makes one only at a regular start, at most weekly';
+const delayReason = 'to spare the other guests, the timer tries again at most once a week';
 
 function buildCluster(...guests: readonly GuestFacts[]): ClusterState {
   return clusterState({ guests, ha: knownValue(ha([service('vm:102', 'pve1'), service('ct:104', 'pve1')])) });
