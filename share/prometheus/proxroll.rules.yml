@@ -187,7 +187,7 @@ groups:
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html{{ end }}'
 
       - alert: ProxrollFixOverdue
-        expr: time() - proxroll_problem_since_timestamp_seconds{kind="overdue"}
+        expr: time() - proxroll_problem_since_timestamp_seconds{kind="overdue"} unless on (cluster, machine) (ALERTS{alertname=~"ProxrollMachineSecurityPending|ProxrollUpdatesUnknown"} or proxroll_support_end_timestamp_seconds < time() or label_replace(ALERTS{alertname="ProxrollSecurityPending"}, "machine", "$1", "node", "(.*)"))
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -367,6 +367,24 @@ tests:
               summary: A security fix for nas of homelab has been held back for 30d 0h 30m 0s
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html
               description: 'On the node where proxroll runs: proxroll updates'
+  - name: an overdue fix raises no second alert for a machine
+    interval: 5m
+    input_series:
+      - { series: 'proxroll_problem_since_timestamp_seconds{cluster="homelab",machine="nas",kind="overdue"}', values: '0x24' }
+      - { series: 'proxroll_problem_since_timestamp_seconds{cluster="homelab",machine="pve1",kind="overdue"}', values: '0x24' }
+      - { series: 'proxroll_problem_since_timestamp_seconds{cluster="homelab",machine="old",kind="overdue"}', values: '0x24' }
+      - { series: 'proxroll_problem_since_timestamp_seconds{cluster="office",machine="nas",kind="overdue"}', values: '0x24' }
+      - { series: 'proxroll_updates_security_since_timestamp_seconds{cluster="homelab",stage="machines",machine="nas"}', values: '-700000x24' }
+      - { series: 'proxroll_node_security_pending_since_timestamp_seconds{cluster="homelab",node="pve1"}', values: '-700000x24' }
+      - { series: 'proxroll_support_end_timestamp_seconds{cluster="homelab",stage="machines",machine="old"}', values: '-700000x24' }
+    promql_expr_test:
+      - expr: count by (cluster, alertname) (ALERTS{alertstate="firing",cluster!=""})
+        eval_time: 90m
+        exp_samples:
+          - { labels: '{cluster="homelab",alertname="ProxrollMachineSecurityPending"}', value: 1 }
+          - { labels: '{cluster="homelab",alertname="ProxrollSecurityPending"}', value: 1 }
+          - { labels: '{cluster="homelab",alertname="ProxrollOutOfSupport"}', value: 1 }
+          - { labels: '{cluster="office",alertname="ProxrollFixOverdue"}', value: 1 }
   - name: unknown updates, old security updates of a guest and ended support must name the machine
     interval: 5m
     input_series:
