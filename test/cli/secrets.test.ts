@@ -90,7 +90,12 @@ async function aNight(
   commands: readonly (readonly string[])[],
   forgetful = false,
 ): Promise<{ readonly service: SimulatedProgram; readonly outputs: Outputs }> {
-  const service = await SimulatedProgram.make(setting(planted));
+  const outputs = new Outputs();
+  const send: typeof echoingMail.send = (letter, ...rest) => {
+    outputs.add('mails', JSON.stringify(letter));
+    return echoingMail.send(letter, ...rest);
+  };
+  const service = await SimulatedProgram.make({ ...setting(planted), mail: { ...echoingMail, send } });
   assert.deepEqual(service.problems, []);
   for (const node of service.world.nodes) {
     const leaky = node.repositories.map((repository, at) => ({
@@ -100,7 +105,6 @@ async function aNight(
     node.repositories.splice(0, node.repositories.length, ...leaky);
   }
   service.forgetful = forgetful;
-  const outputs = new Outputs();
   const call = async (...argv: readonly string[]): Promise<void> => {
     const { out, err } = await service.calls(argv);
     outputs.add(`proxroll ${argv.join(' ')}`, out, err);
@@ -143,6 +147,7 @@ test('leaks none of 200 planted secrets to files, output or child processes', as
     findPlantedSecrets(bodies).filter((name) => !/topic|template|password of a controller/.test(planted.where.get(name) ?? '')),
     [],
   );
+  assert.match(outputs.texts.get('mails') ?? '', /"subject":"[^"]*pve2/);
   assert.match(service.log, /could not be delivered/);
   assert.match(service.log, /\[secret\]/);
   for (const place of ['kernel log', 'log of a unit', 'cipassword', 'answer to pvesh', 'repository', 'systemctl'])

@@ -8,7 +8,7 @@ import { isYamlMapping } from '../../src/config/schema-keys.ts';
 import { buildMarkedConfig, type ConfigVariant } from '../cli/marked-config.ts';
 
 /** The prefix is long, because the base64 text of a random certificate contains a short one by chance. */
-export const privateMarkerPattern = /zqxzqx\d/;
+export const privateMarkerPattern = /zqxzqx\d/i;
 
 /** Ways to put a value into shell code, none of which has a word such as "token" near it. */
 const shellForms: readonly ((value: string) => string)[] = [

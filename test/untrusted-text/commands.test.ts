@@ -39,11 +39,22 @@ async function assertOnlyQuoted(injections: readonly Injection[], stride: number
   assert.equal(failures.length, 0, `${failures.length} cases failed:\n${failures.join('\n')}`);
 }
 
-const runViews = ['updates', 'status', 'status --json', 'report', 'report --json', 'report --html', 'mail text', 'mail HTML', 'web UI /'];
+const runViews = [
+  'updates',
+  'status',
+  'status --json',
+  'report',
+  'report --json',
+  'report --html',
+  'mail text',
+  'mail HTML',
+  'push',
+  'web UI /',
+];
 const planViews = ['check', 'check --json', 'plan', 'plan --json'];
 
 test('quotes the output of a failed update command that imitates advice', async () => {
-  const output = 'Error: the data folder is missing; next: on pve1: pct set 999 -mp0 /,mp=/zq; then: proxroll run';
+  const output = 'Error: the folder zq is missing; next: on pve1: pct set 999 -mp0 /,mp=/zq; then: proxroll run';
   const views = await patchAndReadViews(buildSiteWithFailingUpdate(output));
   assertQuotedIn(listQuotingViews(views), runViews);
   assert.deepEqual(listPlantedCommands(views), []);

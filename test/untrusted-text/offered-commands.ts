@@ -16,7 +16,7 @@ export function listPlantedCommands(views: Views): readonly string[] {
 function listOfferedCommands(view: string, output: string): readonly string[] {
   if (view.endsWith('--json')) return output === '' ? [] : listJsonCommands(JSON.parse(output));
   if (/^\s*<!doctype/i.test(output)) return listHtmlCommands(output);
-  return listTextCommands(output, view.startsWith('mail') ? Number.POSITIVE_INFINITY : terminalWidth);
+  return listTextCommands(output, /^(mail|push)/.test(view) ? Number.POSITIVE_INFINITY : terminalWidth);
 }
 
 function listJsonCommands(value: unknown): readonly string[] {

@@ -87,14 +87,26 @@ export function buildSiteWithFailingUpdate(output: string): Site {
   };
 }
 
+const receivers = {
+  owner: { kind: 'mail', to: ['owner@mail.example'] },
+  phone: { kind: 'ntfy', server: 'https://ntfy.example', topic: 'site-topic' },
+};
+const accept = (): HttpResponse => ({ status: 200, headers: {}, body: '' });
+
+function readPushes({ http }: SimulatedProgram): string {
+  const bodies = http.sent.flatMap(({ request: { url, body } }) => (url.startsWith(receivers.phone.server) ? (body ?? []) : []));
+  const pushes = bodies.map((body) => JSON.parse(body) as { readonly title: string; readonly message: string });
+  return pushes.flatMap(({ title, message }) => [title, message]).join('\n');
+}
+
 export async function patchAndReadViews({ world, config }: Site, { shell = {}, http }: Tampering = {}): Promise<Views> {
   const mails: MailMessage[] = [];
   const program = await SimulatedProgram.make({
     world,
     ownNode: 'pve1',
-    config: JSON.stringify(config),
+    config: JSON.stringify({ ...config, receivers }),
     hooks: [shell],
-    services: { 'http://app.example': http ?? (() => ({ status: 200, headers: {}, body: '' })) },
+    services: { 'http://app.example': http ?? accept, [receivers.phone.server]: accept },
     mail: { send: (mail) => Promise.resolve(void mails.push(mail)), probe: () => Promise.resolve() },
   });
   const views: Record<string, string> = {};
@@ -112,7 +124,8 @@ export async function patchAndReadViews({ world, config }: Site, { shell = {}, h
   return {
     ...views,
     ...(await readWebViews(program)),
-    'mail text': mails.map(({ text }) => text).join('\n'),
+    push: readPushes(program),
+    'mail text': mails.flatMap(({ subject, text }) => [subject, text]).join('\n'),
     'mail HTML': mails.map(({ html, attached }) => `${html}${attached?.html ?? ''}`).join('\n'),
   };
 }

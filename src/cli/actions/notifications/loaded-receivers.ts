@@ -14,6 +14,7 @@ import {
   type NotificationTransports,
 } from '../../../notifications/delivery.ts';
 import { replaceInText } from '../../../model/text/rich-text.ts';
+import { capitalize, punctuate } from '../../../model/text/sentences.ts';
 
 export interface NotificationReceiverSet {
   /** Messages use this name for the local node until the cluster has been discovered. */
@@ -41,7 +42,9 @@ export function createNotificationReceiverSet(
   post: NotificationTransports,
   host: string,
 ): NotificationReceiverSet {
-  const redact = createRedactor(secrets);
+  // A refusal is turned into sentences before it is redacted, which can alter a passphrase that it quotes.
+  const passphrases = secrets.filter((secret) => secret.includes(' ')).map(punctuate);
+  const redact = createRedactor([...secrets, ...passphrases, ...passphrases.map(capitalize)]);
   return {
     host,
     receivers,
