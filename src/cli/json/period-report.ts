@@ -9,7 +9,7 @@ import {
   type TimedFix,
 } from '../../report/history/period-report.ts';
 import { auditFields } from './audit.ts';
-import { boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import { boolean, flag, internalField, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import { packageChanges } from './packages.ts';
 import { coverages } from '../../model/inventory/machine-summary.ts';
 
@@ -19,6 +19,7 @@ const update = object<MachineUpdate>({
   run: [text, "The run's id."],
   atMs: [number, "When the machine's turn ended."],
   machine: [text, 'Its name in that run.'],
+  guestUid: internalField,
   result: [oneOf(...guestPatchResults), 'How the turn ended. `taken-back` is a rollback that a person has asked for.'],
   installed: [packageChanges, 'The packages that it installed, and that were not rolled back by the end of the period.'],
   rolledBack: [packageChanges, 'The packages that it installed, and that this run or a later one has rolled back.'],

@@ -8,6 +8,7 @@ import { getRunAudit, type RunAudit } from '../run-report/audit-lines.ts';
 import { findMachinePatch, type GuestPatch } from './guest-patches.ts';
 
 export interface MachineUpdate extends Omit<GuestPatch, 'packages'>, RunAudit {
+  readonly guestUid?: string;
   readonly isScheduled: boolean;
   readonly installed: readonly PackageChange[];
   /** The packages that this run has installed, and that it or a later one has taken back. */
@@ -38,7 +39,15 @@ export function listRecordedUpdates(state: RunState): readonly RecordedUpdate[] 
 
 function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): RecordedUpdate {
   const { rollback, guestRollback } = state;
-  const update: MachineUpdate = { ...patch, ...getRunAudit(state), isScheduled: state.trigger === 'timer', installed: [], rolledBack: [] };
+  const guestUid = state.plan?.machines?.find(({ node }) => node === patch.machine)?.steps[0]?.guestUid;
+  const update: MachineUpdate = {
+    ...patch,
+    ...omitUndefined({ guestUid }),
+    ...getRunAudit(state),
+    isScheduled: state.trigger === 'timer',
+    installed: [],
+    rolledBack: [],
+  };
   const rollbackTarget = rollback === undefined ? guestRollback && `snapshot ${guestRollback.snapshot}` : formatRollbackTarget(rollback);
   if (rollbackTarget === undefined)
     return { update: patch.result === 'rolled-back' ? { ...update, rolledBack: packages } : { ...update, installed: packages } };

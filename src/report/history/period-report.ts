@@ -58,19 +58,40 @@ export function buildPeriodReport(history: StoredHistory, since: number | undefi
   const rows = history.inventory.known ? history.inventory.value.rows : [];
   const firstRunMs = Math.min(untilMs, ...runs.map(({ beganAtMs }) => beganAtMs));
   const period = { sinceMs: since ?? Math.min(firstRunMs, ...rows.flatMap(({ fixHistory }) => fixHistory?.sinceMs ?? [])), untilMs };
-  const machines = new Map<string, MachinePeriod & { readonly updates: MachineUpdate[] }>(
-    rows.map((row) => [
-      getMachineKey(row.title),
-      { machine: row.title, coverage: getCoverage(row), updates: [], ...timeFixes(row, period) },
-    ]),
+  const updates = applyRollbacks(runs.flatMap((run) => run.updates).filter(({ update }) => update.atMs <= untilMs));
+  const machines = groupByMachine(
+    rows,
+    updates.filter(({ atMs }) => atMs >= period.sinceMs),
+  ).map(({ row, ...group }): MachinePeriod =>
+    row === undefined ? { ...group, fixes: [] } : { ...group, coverage: getCoverage(row), ...timeFixes(row, period) },
   );
-  for (const update of applyRollbacks(runs.flatMap(({ updates }) => updates).filter((recorded) => recorded.update.atMs <= untilMs))) {
-    if (update.atMs < period.sinceMs) continue;
+  return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines };
+}
+
+interface MachineGroup {
+  readonly machine: string;
+  readonly row?: InventoryRow;
+  readonly updates: MachineUpdate[];
+}
+
+/** Follows each machine back in time, so that it keeps the updates under its former names. */
+function groupByMachine(rows: readonly InventoryRow[], updates: readonly MachineUpdate[]): readonly MachineGroup[] {
+  const groups = new Map<string, MachineGroup[]>(rows.map((row) => [getMachineKey(row.title), [{ machine: row.title, row, updates: [] }]]));
+  for (const update of [...updates].reverse()) {
     const key = getMachineKey(update.machine);
-    if (!machines.has(key)) machines.set(key, { machine: update.machine, updates: [], fixes: [] });
-    machines.get(key)?.updates.push(update);
+    const candidates = groups.get(key) ?? [];
+    const group = candidates.find((candidate) => isUpdateOf(candidate, update));
+    if (group === undefined) groups.set(key, [...candidates, { machine: update.machine, updates: [update] }]);
+    else group.updates.unshift(update);
   }
-  return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines: [...machines.values()] };
+  return [...groups.values()].flat();
+}
+
+/** Without a `uid`, the history of fixes tells a renamed guest from a reused VMID, because it ends with its guest. Before it, names decide. */
+function isUpdateOf({ machine, row, updates: [next] }: MachineGroup, update: MachineUpdate): boolean {
+  const uid = row?.fingerprint?.uid ?? next?.guestUid;
+  if (uid !== undefined && update.guestUid !== undefined) return uid === update.guestUid;
+  return update.atMs >= (row?.fixHistory?.sinceMs ?? Infinity) || update.machine === (next?.machine ?? machine);
 }
 
 function listGaps(

@@ -16,7 +16,8 @@ import { coverageLabels } from '../../model/inventory/machine-summary.ts';
 const summaryColumns = ['machine', 'updates', 'fixes in use', 'slowest', 'still open', 'oldest'].map((title) => ({ title }));
 const fixColumns = ['security fix', 'first seen', 'in use', 'time'].map((title) => ({ title }));
 
-export function formatPeriodReport(report: PeriodReport, { width, colour }: TextOutputOptions): string {
+export function formatPeriodReport(period: PeriodReport, { width, colour }: TextOutputOptions): string {
+  const report = { ...period, machines: period.machines.map(markDeletedNamesake) };
   const bold = (text: string): string => createColourizer(colour)('bold', text);
   const gaps = [...report.gaps.map(describeGap), ...describeFixGaps(report)];
   const rows = report.machines.map((machine) => ({ cells: summarizeMachine(machine, report) }));
@@ -30,6 +31,11 @@ export function formatPeriodReport(report: PeriodReport, { width, colour }: Text
     }),
     '',
   ].join('\n');
+}
+
+/** A guest comes before the earlier ones with its VMID, which may have had its name too. */
+function markDeletedNamesake(own: MachinePeriod, index: number, all: readonly MachinePeriod[]): MachinePeriod {
+  return all.findIndex(({ machine }) => machine === own.machine) < index ? { ...own, machine: `${own.machine}, deleted` } : own;
 }
 
 function summarizeMachine(
