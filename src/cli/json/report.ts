@@ -4,7 +4,7 @@ import type { HookExecution } from '../../model/hooks/hook.ts';
 import type { NodeReport, PackageReport, PlannedNodeUpdate, RunReport, RunTotals } from '../../report/run-report/run-report.ts';
 import { auditFields } from './audit.ts';
 import { acceptedFindings, findingsField } from './findings.ts';
-import { advice, boolean, flag, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import { advice, boolean, flag, internalField, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
 import { guestFields, guestKind, healthProblem, machineField, machineTitle, runOutcome } from './machines.ts';
 import { packageChangeFields } from './packages.ts';
 import { skippedMachines } from './plan.ts';
@@ -73,6 +73,7 @@ const plannedTurn = object<PlannedNodeUpdate>({
 const turn = object<NodeReport>({
   ...turnFields,
   failed: [flag, 'True if the turn failed and the run continued.'],
+  isRepaired: internalField,
   result: [result, 'The outcome in words.'],
   endedAtMs: [optional(number), 'When the turn ended.'],
   spans: [stepTimes, 'The steps that ran.'],

@@ -22,7 +22,7 @@ export const guestPatchLabels: Readonly<Record<GuestPatchResult, string>> = {
   doubtful: 'doubtful',
   failed: 'failed',
   unverified: 'not verified',
-  'rolled-back': 'failed and rolled back',
+  'rolled-back': 'rolled back automatically',
   'taken-back': 'rolled back on request',
 };
 

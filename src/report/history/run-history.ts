@@ -7,7 +7,7 @@ import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { getNodePatchRecord, formatNodePatchRecord, type NodePatchRecord } from './node-history.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
-import { countInstalledPackagesAndReboots, describeProblems, formatMachineCounts } from '../status/results.ts';
+import { countInstalledPackagesAndReboots, describeProblems, formatMachineCounts, listRepairedGuests } from '../status/results.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -64,7 +64,7 @@ function formatRunLine(state: RunState): string {
   const facts =
     describeIntervention(state) ??
     [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].filter(Boolean).join(', ');
-  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state), facts, ...(state.schedule === undefined ? [] : [`schedule ${state.schedule.name}`]), ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
+  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${label.padEnd(11)}  ${took.padEnd(11)}  ${[...describeProblems(state, listRepairedGuests(state)), facts, ...(state.schedule === undefined ? [] : [`schedule ${state.schedule.name}`]), ...(state.targets === undefined ? [] : [describeTargets(state.targets)]), ...listResponsiblePeople(state)].join('; ')}`;
 }
 
 export function buildRunHistoryJson(runs: readonly PastRun[]) {

@@ -24,6 +24,7 @@ import {
   formatRunHeadline,
   formatRunOutcome,
   getMachineResult,
+  isRepairedGuest,
   type MachineResult,
 } from '../status/results.ts';
 import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type StepTimeSpan } from './time-spans.ts';
@@ -124,6 +125,8 @@ export interface NodeReport extends Pick<
 > {
   /** This is set if the machine's update failed and the run continued without it. */
   readonly failed?: true;
+  /** True for a guest that was rolled back and works again. */
+  readonly isRepaired?: true;
   readonly result: MachineResult;
   readonly endedAtMs?: number;
   readonly spans: readonly StepTimeSpan[];
@@ -259,6 +262,7 @@ function buildNodeReport(
   return {
     node,
     ...omitUndefined({ stage: row.stage, plannedWork: row.plannedWork, failed: row.done?.failed }),
+    ...(isRepairedGuest(row, state) && { isRepaired: true }),
     outcome: row.outcome,
     status: row.status,
     result: getMachineResult(row, state),

@@ -8,7 +8,7 @@ import { formatDateTime, formatRoundedMinutes, formatTimeOfDay } from '../termin
 import { groupSimilarFindings, sortFindingsBySeverity } from '../plan/findings.ts';
 import { formatGuestInterruption, formatGuestHistoryEntry, formatGuestLocation } from './guest-history.ts';
 import { capitalizeSentence } from '../terminal/text-layout.ts';
-import { chooseNodeOrMachineLabel, formatUpToDateMachines, formatStepName } from '../status/results.ts';
+import { chooseNodeOrMachineLabel, formatUpToDateMachines, formatStepName, repairedGuestLabel } from '../status/results.ts';
 import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
 import type { StepTimeSpan } from './time-spans.ts';
 import { formatPercentage } from './time-breakdown.ts';
@@ -127,7 +127,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
-    [{ text: node.result.label, as: report.outcome === 'drained' ? 'warn' : getResultTone(node) }],
+    [{ text: node.isRepaired ? repairedGuestLabel : node.result.label, as: report.outcome === 'drained' ? 'warn' : getResultTone(node) }],
     formatPlannedNodeUpdate(node),
     joinText([...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining], '; ') || '–',
     ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
@@ -164,7 +164,8 @@ export function getReportTone({ outcome }: RunReport): Exclude<ReportStatusColou
   return outcome === 'running' || outcome === 'drained' ? 'warn' : 'bad';
 }
 
-function getResultTone({ outcome }: NodeReport): ReportStatusColour {
+function getResultTone({ outcome, isRepaired }: NodeReport): ReportStatusColour {
+  if (isRepaired) return 'warn';
   if (outcome === 'done' || outcome === 'up-to-date') return 'good';
   return ['failed', 'unhealthy', 'paused', 'interrupted', 'stopped'].includes(outcome) ? 'bad' : 'warn';
 }

@@ -9,7 +9,7 @@ import { estimateMachineEndTimes } from '../estimates/estimates.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from './machine-rows.ts';
 import { truncateToWidth, wrapText } from '../terminal/text-layout.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
-import { chooseNodeOrMachineLabel, getMachineResult, formatStepName } from './results.ts';
+import { chooseNodeOrMachineLabel, getShownMachineResult, formatStepName } from './results.ts';
 import { getRunStatusColour } from './status.ts';
 import { createColourizer, type TerminalColour, type TextColourizer } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
@@ -152,7 +152,7 @@ function buildCells(row: MachineStatusRow, state: RunState, endMs: number | unde
 }
 
 function formatStepCell(row: MachineStatusRow, state: RunState, nowMs: number, wide: boolean): string {
-  const { label, what } = getMachineResult(row, state);
+  const { label, what } = getShownMachineResult(row, state);
   if (row.status !== 'working') return wide && row.status === 'done' ? `${label}, ${what}` : label;
   const kind = row.step === undefined ? 'checking' : formatStepName(row.step.kind);
   return wide && row.stepStartedAtMs !== undefined

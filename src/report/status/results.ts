@@ -76,6 +76,22 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   return { label: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining };
 }
 
+/** Returns the result for people to read. In JSON, webhooks and the log, a repaired guest has `failed`. */
+export function getShownMachineResult(row: MachineStatusRow, state: RunState): MachineResult {
+  return { ...getMachineResult(row, state), ...(isRepairedGuest(row, state) && { label: repairedGuestLabel }) };
+}
+
+export const repairedGuestLabel = 'rolled back';
+
+/** Returns true if the run has rolled back a guest whose update failed, and the guest works again. */
+export function isRepairedGuest({ node, outcome }: MachineStatusRow, state: RunState): boolean {
+  return outcome === 'failed' && state.guestRollback === undefined && judgeTurn(node, state) === 'rolled-back';
+}
+
+export function listRepairedGuests(state: RunState): readonly string[] {
+  return buildMachineStatusRows(state).flatMap((row) => (isRepairedGuest(row, state) ? row.node : []));
+}
+
 /** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<MachinePatchOutcome, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingMachineWork(done);
@@ -313,8 +329,7 @@ export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): stri
   if (phase === 'running') return `running for ${formatDurationExcludingPauses(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;
   const took = formatDurationExcludingPauses(beganAtMs, lastAtMs, pauses);
-  const repaired = listFailedMachines(state).filter((machine) => judgeTurn(machine, state) === 'rolled-back');
-  const outcome = formatRunOutcome(state, state.guestRollback === undefined ? repaired : []);
+  const outcome = formatRunOutcome(state, listRepairedGuests(state));
   return phase === 'finished' ? `${outcome} in ${took}` : `${outcome}, after ${took}`;
 }
 

@@ -18,7 +18,7 @@ import { buildMachineStatusRows } from './machine-rows.ts';
 import { formatPastTime } from './past-times.ts';
 import { formatProblemList } from './problem-list.ts';
 import { getShortName } from './problem-text.ts';
-import { describeCompletedWork, describeProblems, formatRunOutcome } from './results.ts';
+import { describeCompletedWork, describeProblems, formatRunOutcome, listRepairedGuests } from './results.ts';
 import { formatRunStatus, getRunStatusColour } from './status.ts';
 import { formatTemporaryChanges } from './temporary-changes.ts';
 
@@ -118,6 +118,6 @@ function formatLastRun({ run, problems }: SiteStatus, nowMs: number, width: numb
 
 /** The open problems say how the other machines are now. */
 function describeResult(run: RunState): string {
-  if (run.phase !== 'finished' || describeProblems(run).length === 0) return formatRunOutcome(run);
+  if (run.phase !== 'finished' || describeProblems(run).length === 0) return formatRunOutcome(run, listRepairedGuests(run));
   return ['incomplete', ...describeCompletedWork(buildMachineStatusRows(run), run)].join(', ');
 }

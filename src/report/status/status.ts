@@ -20,7 +20,7 @@ import {
   formatRunMetadata,
   formatRunOutcome,
   formatPauseTitle,
-  getMachineResult,
+  getShownMachineResult,
   formatMachineResult,
   formatUpToDateMachines,
   formatStepName,
@@ -156,7 +156,7 @@ export function getRunStatusColour(state: RunState): TerminalColour {
 function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number, problems: readonly MachineProblem[]): RichText {
   const { outcome, step, stepStartedAtMs } = row;
   if (outcome !== 'working' || step === undefined) {
-    const result = getMachineResult(row, state);
+    const result = getShownMachineResult(row, state);
     const remaining = isTurnReported(problems, row.node, state.run)
       ? []
       : result.remaining.filter((note) => !isNoteReported(problems, row.node, note));

@@ -17,7 +17,7 @@ import { evacuationNeedsTargetNode, type EvacuationMethod } from '../../model/gu
 import { formatDateTime } from '../../report/terminal/time-format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { formatStepName } from '../../report/status/results.ts';
+import { formatStepName, isRepairedGuest, repairedGuestLabel } from '../../report/status/results.ts';
 import { type RunState } from '../../engine/journal/run-state.ts';
 import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/permissions.ts';
 import { findGuestOfMachinePlan } from '../auth/scope.ts';
@@ -212,7 +212,9 @@ function renderRunMachines(state: RunState, permissions: AccountPermissions): Sa
   return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listAffectedGuests(state, permissions), ...patched.map(toLine)])}`;
 }
 
-function describeRow({ outcome, step, done }: MachineStatusRow, state: RunState): string {
+function describeRow(row: MachineStatusRow, state: RunState): string {
+  const { outcome, step, done } = row;
+  if (isRepairedGuest(row, state)) return repairedGuestLabel;
   if (outcome === 'failed' || outcome === 'unhealthy' || outcome === 'skipped' || outcome === 'drained') return outcome;
   if (done !== undefined) {
     const result = wasReturnedToService(done, state)

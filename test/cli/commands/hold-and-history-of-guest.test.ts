@@ -50,7 +50,7 @@ test("lists a guest's updates and rollbacks by its name or VMID", async () => {
   for (const words of [['web0'], ['110'], ['node', 'web0']])
     assert.match(
       await site.print('history', ...words),
-      /^History of ct 110 \(web0\) 2026-03-03 .*verified: 1 package \(1 security\).* libexpat1 1 1\.1 security 2026-03-02 .*failed and rolled back: 2 packages.* app 3 4 /,
+      /^History of ct 110 \(web0\) 2026-03-03 .*verified: 1 package \(1 security\).* libexpat1 1 1\.1 security 2026-03-02 .*rolled back automatically: 2 packages.* app 3 4 /,
     );
   assert.match(await site.print('history', 'web0', '--json'), /"result": "verified".*"result": "rolled-back"/);
   assert.match(await site.print('history', 'web1'), /^No stored run has patched ct 111 \(web1\)/);

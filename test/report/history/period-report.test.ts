@@ -90,6 +90,27 @@ test("a node's rollback takes back only its own kernel or version, and only from
   assert.deepEqual(list(kernel, patch, openssl), ['openssl']);
 });
 
+test('gives a deleted guest a row of its own, but not a renamed one', () => {
+  const [{ update } = assert.fail()] = listRecordedUpdates(run);
+  const patch = (name: string, at: number, guestUid?: string) => ({
+    update: { ...update, machine: `ct 110 (${name})`, atMs: day(at), ...(guestUid !== undefined && { guestUid }) },
+  });
+  const wiki: InventoryRow = {
+    ...node,
+    kind: 'guest',
+    title: 'ct 110 (wiki)',
+    fingerprint: { kind: 'lxc', vmid: 110, uid: 'b' },
+    fixHistory: { sinceMs: day(15), open: [], used: [] },
+  };
+  const inventory = knownValue({ refreshedAtMs: day(30), rows: [wiki], history: [] });
+  const formatRows = (...updates: Parameters<typeof applyRollbacks>[0]) =>
+    /oldest (.*) Gaps/.exec(format(10, 25, { inventory, runs: [{ beganAtMs: day(1), updates }] }))?.[1];
+  assert.equal(formatRows(patch('shop', 12), patch('wiki', 20)), 'ct 110 (wiki) 2 0 0 ct 110 (shop) 2 unknown unknown');
+  assert.equal(formatRows(patch('wiki', 12, 'a')), 'ct 110 (wiki) 0 0 0 ct 110 (wiki), deleted 2 unknown unknown');
+  assert.equal(formatRows(patch('docs', 14), patch('docs', 16), patch('wiki', 20)), 'ct 110 (wiki) 6 0 0');
+  assert.equal(formatRows(patch('docs', 12, 'b')), 'ct 110 (wiki) 2 0 0');
+});
+
 test('sums up the routine runs of a week in one sentence', () => {
   assert.equal(
     summarizeWeek([run], () => true),
@@ -108,6 +129,16 @@ test('does not count what a run has rolled back as installed, and leaves out idl
   assert.match(text, /ct 110 \(web0\) 1 \(\+2 rolled back\) .*ct 111 \(web1\) 0 /);
   assert.match(text, /run began outcome took result 20260302.* 1 scheduled run changed nothing, most recently on 2026-03-04 03:00/);
   assert.match(await site.print('history', '--machines', '--json'), /"installed": \[\], "rolledBack": \[ \{ "name": "app"/);
+});
+
+test('calls a repaired guest rolled back in text, and failed in JSON', async () => {
+  const site = await FailingSite.create([{ pending: [app, fix] }], 'snapshot: true', ['app=4']);
+  await site.passNights(1);
+  for (const command of ['history', 'report', 'status --verbose'])
+    assert.doesNotMatch(await site.print(...command.split(' ')), /\(web0\):? failed/, command);
+  assert.match(await site.print('history'), /ct 110 \(web0\) rolled back;/);
+  assert.match(await site.print('report', '--html'), /warn">rolled back</);
+  assert.match(await site.print('report', '--json'), /"outcome": "failed".*"label": "failed"/);
 });
 
 test('does not count what a person has rolled back', async () => {

@@ -5,7 +5,7 @@ import { pluralize } from '../../../model/text/format.ts';
 import { summarizeTemporaryChangeNotificationFacts } from '../../../notifications/message-facts.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import { formatGuestDowntimes } from '../../../report/run-report/guest-downtime.ts';
-import { formatRunHeadline, formatRunOutcome } from '../../../report/status/results.ts';
+import { formatRunHeadline, formatRunOutcome, listRepairedGuests } from '../../../report/status/results.ts';
 import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import type { WebUiStoredData, WebUiViewData } from '../../page-data.ts';
 import { formatAge, type Tone } from '../components.ts';
@@ -14,7 +14,6 @@ import { renderAdvice } from '../../../report/html/advice.ts';
 import { isNoteReported, isTurnReported } from '../../../report/status/repeated-problems.ts';
 import { markEndedDoubts } from '../../../report/status/ended-doubts.ts';
 import { buildMachineStatusRows } from '../../../report/status/machine-rows.ts';
-import { judgeTurn } from '../../../engine/outcome/turn-result.ts';
 
 /** How long a run's result stays at the top of the page, so that the result of a night-time run is still visible in the morning. */
 const prominentForMs = 12 * 3_600_000;
@@ -42,8 +41,8 @@ export function renderRecentRunResult({ stored, nowMs }: WebUiViewData): SafeHtm
 function getFailureTone(state: RunState): Tone {
   const failed = buildMachineStatusRows(state).flatMap(({ node, outcome }) => (outcome === 'failed' ? node : []));
   const affected = [...failed, ...(state.unhealthy ?? []).map(({ subject }) => subject)];
-  const isRepaired = failed.length > 0 && affected.every((machine) => judgeTurn(machine, state) === 'rolled-back');
-  return isRepaired && state.guestRollback === undefined ? 'warn' : 'bad';
+  const repaired = listRepairedGuests(state);
+  return failed.length > 0 && affected.every((machine) => repaired.includes(machine)) ? 'warn' : 'bad';
 }
 
 export function renderLastRunLine({ stored, nowMs }: WebUiViewData): SafeHtml {
@@ -77,7 +76,7 @@ function summarizeRun(state: RunState, { cache, problems }: WebUiStoredData) {
   return cache('last-run', '', () => ({
     headline: formatRunHeadline(state),
     isReported,
-    outcome: isReported ? getRunOutcome(state) : formatRunOutcome(state),
+    outcome: isReported ? getRunOutcome(state) : formatRunOutcome(state, listRepairedGuests(state)),
     downtime: formatGuestDowntimes(state),
     followUps: [
       ...warnings

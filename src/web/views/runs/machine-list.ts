@@ -2,7 +2,7 @@
 import { formatDuration, pluralize } from '../../../model/text/format.ts';
 import type { MachineStatusRow } from '../../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
-import { getMachineResult, formatMachineResult, formatStepName } from '../../../report/status/results.ts';
+import { getShownMachineResult, formatMachineResult, formatStepName } from '../../../report/status/results.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 import { formatTruncatedList } from '../../../model/text/truncated-list.ts';
 import { isPausedForMaintenance } from '../../../engine/journal/drained-node.ts';
@@ -47,8 +47,8 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
     row.status === 'working'
       ? `${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done`
       : isLive
-        ? getMachineResult(row, state).what
-        : formatMachineResult(getMachineResult(row, state), row.tookMs);
+        ? getShownMachineResult(row, state).what
+        : formatMachineResult(getShownMachineResult(row, state), row.tookMs);
   if (isPausedForMaintenance(state)) return markup`<li class="working"><b>${row.node}</b> drained${renderSteps(row, state)}</li>`;
   return markup`<li class="${row.status}"><b>${row.node}</b> ${renderAdvice(text)}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
 }
