@@ -77,6 +77,7 @@ export const operatorFaults = {
       const guest = world.guest(vmid);
       requestHaStop(guest, world);
       world.guests.halt(guest, 'operator');
+      world.tasks.end(world.tasks.start(world.node(guest.node), guest.kind === 'qemu' ? 'qmstop' : 'vzstop', `${vmid}`), 'OK');
     },
   }),
   startsGuest: (vmid: number): Fault => ({

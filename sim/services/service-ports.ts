@@ -3,6 +3,7 @@ export const portsByService: Readonly<Record<string, number>> = {
   'apt-cacher-ng.service': 3142,
   'grafana-server.service': 3000,
   'home-assistant.service': 8123,
+  'nfs-server.service': 2049,
   'nginx.service': 80,
   // This is the upstream exporter, not the one packaged by Debian.
   'node_exporter.service': 9100,

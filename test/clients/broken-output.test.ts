@@ -70,6 +70,7 @@ const mayBeSilent = new Set([
     'kexecUnsafeDriversQuery',
     'arpTableQuery',
     'taskHistoryQuery',
+    'guestPowerTasksQuery',
     'ipv6NeighboursQuery',
     'requiredMountsQuery',
     'diskUuidsQuery',

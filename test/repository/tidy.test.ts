@@ -160,6 +160,7 @@ const calendarFiles: readonly string[] = [
   'src/stages/os-patching/retention/own-snapshots.ts',
   'src/stages/pve/discovery/backups/backup-servers.ts',
   'src/stages/pve/migration/replica-sync.ts',
+  'src/stages/pve/steps/reboot/stopped-guests.ts',
   'src/stages/unifi/device-ssh.ts',
   'src/stages/unifi/steps/before-restart.ts',
 ];

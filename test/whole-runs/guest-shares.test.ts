@@ -67,6 +67,49 @@ expect: { run: finished, guests: { 112: { running: true, interruptions: 1 } } }
     assert.match(log, new RegExp(`its ${action} has cut off what was still being written over SMB: somebody to /srv/film.mkv`));
   });
 
+const endlessSmbWriter = `call: lies, times: 1000, command: smbstatus, says: '${JSON.stringify({ sessions: {}, open_files: { openFile } })}'`;
+const nfsClient = '{ when: run began, call: lies, times: 1000, command: state established, says: "0 0 192.0.2.5:2049 192.0.2.7:890" }';
+
+for (const [action, due, pending, policy] of [
+  ['shutdown', 'pve1', 'pending: []', 'shutdown'],
+  ['shutdown', 'pve1', 'pending: []', 'leave'],
+  ['restart', '', libc, 'shutdown'],
+])
+  test(`an NFS writer is named after the ${action} of its server with the policy ${policy}`, async () => {
+    const log = await run(`
+world: lone-node
+due: [${due}]
+guests: { 112: { kind: lxc, name: nas, on: pve1, storage: local, inside: { ${pending}, services: [nfs-server.service] } } }
+config: { guests: { default: ${policy}, patch: { 112: { name: nas } } } }
+do: [${nfsClient}]
+expect: { run: finished, guests: { 112: { running: true, interruptions: 1 } } }
+`);
+    assert.match(log, new RegExp(`its ${action} may have cut off a transfer over NFS from 192.0.2.7`));
+  });
+
+function moveByHa(inside: string, faults = ''): Promise<string> {
+  return run(`
+world: three-nodes
+due: [pve2]
+guests: { 112: { kind: lxc, name: nas, on: pve2, ha: { state: started }, inside: { pending: [], ${inside} } } }
+config: { guests: { patch: { 112: { name: nas } } } }
+do: [${faults}]
+expect: { run: finished, guests: { 112: { running: true, at-home: true, interruptions: 2 } } }
+`);
+}
+
+test('HA moves a file server after its writer has finished', async () => {
+  assert.doesNotMatch(await moveByHa(writer('for: 3m')), /cut off/);
+});
+
+for (const [direction, when, order] of [
+  ['away', 'run began', /its move has cut off .* SMB: somebody to \/srv\/film.mkv[^]*pve2\/reboot/],
+  ['back', 'pve/pve2/reboot done', /pve2\/reboot[^]*its move has cut off .* SMB: somebody to \/srv\/film.mkv/],
+] as const)
+  test(`a transfer is named if HA cuts it off by moving its server ${direction}`, async () => {
+    assert.match(await moveByHa('services: [smbd.service]', `{ when: ${when}, ${endlessSmbWriter} }`), order);
+  });
+
 test('a client is not rolled back because its file server is', async () => {
   const log = await run(`
 world: lone-node

@@ -89,15 +89,83 @@ for (const ending of ['restored', 'accepted'])
     assert.doesNotMatch((await type('status --verbose')).output, /Open problem of ct 110/);
   });
 
-test('the plan and the result name a stopped guest that starts because of a backup lock', async () => {
+test('a node is patched, but not rebooted until a stopped guest has lost its backup lock', async () => {
   const guests = { 110: { ...container('old', 'pve1'), status: 'stopped', lock: 'backup' }, 111: container('media', 'pve1') } as const;
-  const { until, type } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
-  assert.match((await type('plan')).output.replaceAll(/\s+/g, ' '), /backup lock by then: ct 110 \(old\)/);
+  const { until, type, world, program } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
+  const { bootId } = world.node('pve1');
+  const advice = /a reboot of pve1 would start ct 110 \(old\).*pct unlock 110/;
+  assert.match((await type('plan')).output.replaceAll(/\s+/g, ' '), advice);
   await until(10, '05:00');
-  const { output } = await type('status --verbose');
-  assert.match(output, /it was stopped, but the reboot of pve1 starts it/);
-  assert.doesNotMatch(output, /the guest is stopped/);
+  const output = (await type('status --verbose')).output.replaceAll(/\s+/g, ' ');
+  assert.match(output, advice);
+  assert.match(output, /a reboot is due .* but was skipped/);
+  assert.deepEqual([world.node('pve1').bootId === bootId, world.guest(110).up, world.guest(111).up], [true, false, true]);
+  await program.clock.drive(world.execute(world.node('pve1'), ['pct', 'unlock', '110']));
+  await until(17, '05:00');
+  assert.deepEqual([world.node('pve1').bootId === bootId, world.guest(110).up, world.guest(110).onBoot], [false, false, true]);
 });
+
+for (const [action, policy, onBoot] of [
+  ['stops-guest', 'shutdown', true],
+  ['kills-guest', 'shutdown', true],
+  ['kills-guest', 'leave', true],
+  ['kills-guest', 'leave', false],
+] as const)
+  test(`a guest that its owner stops during the turn stays stopped (${action}, ${policy}, onboot ${onBoot})`, async () => {
+    const { world, log } = await runInlineScenario(`
+intent: A guest that its owner has just stopped must stay stopped
+world: lone-node
+guests: { 110: { kind: lxc, name: dhcp, on: pve1, storage: local, on-boot: ${onBoot}, inside: { pending: [] } } }
+config: { guests: { default: ${policy}, patch: { 110: { name: dhcp } } } }
+do: [{ when: pve/pve1/upgrade started, person: ${action}, guest: 110 }]
+expect: { run: finished, nodes: { pve1: { reboots: 1 } }, guests: { 110: { running: false, interruptions: 1 } } }
+`);
+    assert.equal(world.guest(110).onBoot, onBoot);
+    assert.match(log.join('\n'), /somebody stopped it while pve1 was being patched/);
+  });
+
+test('a rollback keeps stopped guests stopped, and starts one that has crashed on the new kernel', async () => {
+  const guests = {
+    110: { ...container('old', 'pve1'), status: 'stopped' },
+    111: container('media', 'pve1'),
+    112: container('wiki', 'pve1'),
+  } as const;
+  const { until, type, world, program } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
+  await until(10, '05:00');
+  await program.clock.drive(world.execute(world.node('pve1'), ['pct', 'shutdown', '111']));
+  world.guests.halt(world.guest(112), 'stop');
+  await until(10, '06:00');
+  await type('rollback pve1 --yes');
+  await until(10, '07:00');
+  assert.deepEqual(
+    [110, 111, 112].map((vmid) => [world.guest(vmid).up, world.guest(vmid).onBoot]),
+    [
+      [false, true],
+      [false, true],
+      [true, true],
+    ],
+  );
+  assert.doesNotMatch((await type('status --verbose')).output, /paused/);
+});
+
+for (const ending of ['finished', 'cancelled'])
+  test(`a guest that has obeyed the shutdown of a ${ending} run too late comes back with the next reboot`, async () => {
+    const guests = { 110: container('slow', 'pve1') };
+    // A run pauses for an enrolled guest that is halfway through its shutdown.
+    const config = ending === 'cancelled' ? shutDownWeekly : 'schedule: sun 04:00\nguests.policy: { all: shutdown }';
+    const { until, type, world } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', config);
+    world.guest(110).shutdownMs = 3 * 3_600_000;
+    await until(10, '05:00');
+    if (ending === 'cancelled') await type('cancel');
+    await until(10, '08:00');
+    assert.equal(world.guest(110).up, false);
+    const plan = (await type('plan')).output.replaceAll(/\s+/g, ' ');
+    await type('run --yes');
+    await until(10, '09:00');
+    assert.equal(world.guest(110).up, true);
+    assert.match(plan, /the reboot starts ct 110 \(slow\), which an earlier run has shut down/);
+    assert.doesNotMatch((await type('status --verbose')).output, /Open problem of ct 110|the guest is stopped/);
+  });
 
 test('the result does not call a guest stopped that was repaired during the pause', async () => {
   const guests = { 120: { name: 'nas', on: 'pve1', config: { agent: '1' }, inside: { services: ['smbd.service'] } } };

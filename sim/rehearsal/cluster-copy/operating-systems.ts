@@ -113,14 +113,11 @@ function addPossibleRestartCauses(update: PackageSpec, { rebootRequesters, unrea
   };
 }
 
-/** The simulator has no NFS server, and Samba makes a machine a file server just as well. */
-const simulatedPorts: Readonly<Record<number, number>> = { 2049: 445 };
-
 /** Returns a simulated service for each port that the machine offers to others. */
 function listServices({ ports }: InspectedSystem): readonly string[] {
   const offered = ports.filter((socket) => !/^(127\.|\[?::1\b)/.test(socket)).map((socket) => Number(socket.split(':').at(-1)));
   return offered.flatMap((port) => {
-    const service = Object.entries(portsByService).find(([, own]) => own === (simulatedPorts[port] ?? port))?.[0];
+    const service = Object.entries(portsByService).find(([, own]) => own === port)?.[0];
     return service === undefined || service === 'ssh.service' || service === 'node_exporter.service' ? [] : [service];
   });
 }

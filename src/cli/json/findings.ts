@@ -128,6 +128,7 @@ export const warnings = list(
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isAgentGivenUp: internalField,
     isStartedByReboot: internalField,
+    stoppedVmid: internalField,
     isWait: [flag, 'True if the warning says what the run is waiting for.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],
   }),

@@ -27,7 +27,7 @@ import { listDeviceRegressions, readDeviceBaselines } from './container-devices.
 import { findServedResourceRegressions, readServedResources, readUsedShares } from './served-resources.ts';
 import { listDnsProbes, listPassingProbes, listProbesPassingAtBaseline, probeServices } from './service-probes.ts';
 import { compareSystemWithBaseline, readSystemBaseline, type SystemReading } from './system-health.ts';
-import { servesSmb } from '../../gates/disruption/file-servers.ts';
+import { servesNfs, servesSmb } from '../../gates/disruption/file-servers.ts';
 import type { ServerAddress } from '../../ports/net.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
@@ -108,6 +108,7 @@ export async function takeGuestBaseline(
     ...outside,
     ...(shareServers.length === 0 ? {} : { shareServers }),
     ...(servesSmb(reading?.ports ?? []) ? { servesSmb: true } : {}),
+    ...(servesNfs(reading?.ports ?? []) ? { servesNfs: true } : {}),
   };
 }
 

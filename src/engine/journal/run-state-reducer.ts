@@ -290,6 +290,7 @@ function reduceEvent(
         return { warnings: state.warnings.filter(({ subject, headline }) => subject !== event.subject || headline !== takesBack) };
       return {
         warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestNotMovedReason(event) }) }],
+        ...(event.stoppedVmid === undefined ? {} : { acceptedDown: [...state.acceptedDown, event.stoppedVmid] }),
         ...(limit === undefined ? {} : { nodeLimits: [...(state.nodeLimits ?? []), limit] }),
         ...(event.stays === undefined ? {} : { temporaryChanges: state.temporaryChanges.map((change) => withPrecondition(change, event)) }),
       };

@@ -40,9 +40,11 @@ const fileSchema = z.object({
 type RecordFile = z.infer<typeof fileSchema>;
 type GuestList = Pick<ClusterState, 'guests' | 'namedGuests'>;
 
-const summarySchema = fileSchema
-  .pick({ namedGuests: true })
-  .extend({ machines: z.array(machineRecordSchema.pick({ title: true, guest: true, brokenRepositories: true, unverified: true })) });
+const summarySchema = fileSchema.pick({ namedGuests: true }).extend({
+  machines: z.array(
+    machineRecordSchema.pick({ title: true, guest: true, brokenRepositories: true, unverified: true, ignoredShutdown: true }),
+  ),
+});
 export type RecordSummary = z.infer<typeof summarySchema>;
 
 /** Reads the facts that each discovery of the cluster needs. It reads no journal. */

@@ -1,5 +1,9 @@
 /** Decides which guests a node must not start by itself when proxroll reboots it, and which start order gives a guest its share. */
 import { formatGuestTitle, getGuestCliTool, mayGuestBeRunning, type GuestFacts } from '../../model/guests/guest.ts';
+import { findLockingTask, type ClusterState } from '../../model/cluster/cluster-state.ts';
+import { restartRiskCheck } from '../../model/restart-facts/restart-risks.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 import type { ShareServer } from '../../model/health/health.ts';
 import { joinText, cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -9,28 +13,62 @@ export function startsAtBoot({ config, template, ha }: GuestFacts): boolean {
   return config.known && config.value.onBoot && !template && (ha === undefined || ha.requested === 'ignored');
 }
 
-/** The options of a locked guest cannot be changed. */
-export function listStoppedAutostartGuests(node: string, guests: readonly GuestFacts[]): readonly GuestFacts[] {
-  return guests.filter((guest) => guest.node === node && startsAtBoot(guest) && !mayGuestBeRunning(guest) && guest.lock === undefined);
+/** Only a guest that its owner has stopped is kept from starting. */
+export type StopCause = 'owner' | 'earlier-run' | 'possible-failure';
+
+interface StopEvidence {
+  /** True if an earlier run has asked the guest to shut down, and has not started it again. */
+  readonly hasOpenShutdown: boolean;
+  readonly hasRunDuringTurn: boolean;
+  /** True in a rollback that does not know which guests ran before the bad version. */
+  readonly isDamageUnknown: boolean;
+  /** What Proxmox VE was last asked to do with the guest since its node's boot. */
+  readonly lastRequest: 'start' | 'stop' | 'none' | 'unknown';
 }
 
-/** A boot removes the lock of a backup, and then starts the guest. */
-export function listBackupLockedAutostartGuests(node: string, guests: readonly GuestFacts[]): readonly GuestFacts[] {
-  return guests.filter((guest) => guest.node === node && startsAtBoot(guest) && !mayGuestBeRunning(guest) && guest.lock === 'backup');
+export function findStopCause({ hasOpenShutdown, hasRunDuringTurn, isDamageUnknown, lastRequest }: StopEvidence): StopCause {
+  if (hasOpenShutdown) return 'earlier-run';
+  if (lastRequest === 'stop') return 'owner';
+  return hasRunDuringTurn || (isDamageUnknown && lastRequest !== 'none') ? 'possible-failure' : 'owner';
 }
 
-export function describeBackupLockedAutostartGuests(node: string, guests: readonly GuestFacts[]): string | undefined {
-  const titles = listBackupLockedAutostartGuests(node, guests).map(formatGuestTitle);
-  return titles.length === 0
-    ? undefined
-    : `the reboot starts stopped guests that still have a backup lock by then: ${formatShortList(titles)}`;
+function listStoppedAutostartGuests(node: string, { guests }: ClusterState): readonly GuestFacts[] {
+  return valueOrDefault(guests, []).filter((guest) => guest.node === node && startsAtBoot(guest) && !mayGuestBeRunning(guest));
 }
 
-export function describeStoppedAutostartGuests(node: string, guests: readonly GuestFacts[], isRollback: boolean): string | undefined {
-  const titles = listStoppedAutostartGuests(node, guests).map(formatGuestTitle);
-  if (titles.length === 0) return undefined;
-  if (isRollback) return `the reboot starts the stopped guests that have "Start at boot": ${formatShortList(titles)}`;
-  return `${formatShortList(titles)} ${titles.length === 1 ? 'stays' : 'stay'} stopped: "Start at boot" is off during the reboot`;
+/**
+ * The options of a locked guest cannot be changed. A boot removes the lock of a backup, and then starts the guest.
+ *
+ * @param stoppedByRun - The guests that this run will start again anyway.
+ */
+export function listUnwantedStarts(node: string, cluster: ClusterState, stoppedByRun: readonly number[]): readonly Finding[] {
+  const wanted = [...stoppedByRun, ...(cluster.openShutdownVmids ?? [])];
+  return listStoppedAutostartGuests(node, cluster)
+    .filter((guest) => guest.lock === 'backup' && findLockingTask(guest, cluster) === undefined && !wanted.includes(guest.vmid))
+    .map((guest) => ({
+      check: restartRiskCheck,
+      severity: 'blocker',
+      subject: node,
+      headline: `a reboot of ${node} would start ${formatGuestTitle(guest)}, which is stopped`,
+      evidence: 'a backup has left it locked, so its "Start at boot" cannot be turned off',
+      advice: rich`make sure that no backup is using it, then on ${node}: ${cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`}`,
+    }));
+}
+
+export function describeStoppedAutostartGuests(node: string, cluster: ClusterState, isRollback: boolean): readonly string[] {
+  const stopped = listStoppedAutostartGuests(node, cluster).filter(({ lock }) => lock === undefined);
+  const byRun = stopped.filter(({ vmid }) => cluster.openShutdownVmids?.includes(vmid) === true);
+  const kept = stopped.filter((guest) => !byRun.includes(guest));
+  const describe = (some: readonly GuestFacts[], format: (titles: string) => string): readonly string[] =>
+    some.length === 0 ? [] : [format(formatShortList(some.map(formatGuestTitle)))];
+  return [
+    ...describe(kept, (titles) =>
+      isRollback
+        ? `the reboot starts these stopped guests only if they may have failed: ${titles}`
+        : `${titles} ${kept.length === 1 ? 'stays' : 'stay'} stopped: "Start at boot" is off during the reboot`,
+    ),
+    ...describe(byRun, (titles) => `the reboot starts ${titles}, which an earlier run has shut down`),
+  ];
 }
 
 /** Lists the client's file servers for which the boot of their common node does not wait. */

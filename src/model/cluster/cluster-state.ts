@@ -83,6 +83,8 @@ export interface ClusterState {
   readonly updateTrials?: QueryResult<UpdateTrials>;
   /** The nodes that a run has left broken or unverified. It is missing if there are none. */
   readonly damagedNodes?: readonly string[];
+  /** The guests that an earlier run has asked to shut down, and has not started again. */
+  readonly openShutdownVmids?: readonly number[];
   /** For each watched node that may have crashed on its new kernel, how its boots have ended. */
   readonly bootFindings?: Readonly<Record<string, BootFindings>>;
   /** What was decided about new kernels when the pending updates were read. It is missing if there was nothing to decide. */

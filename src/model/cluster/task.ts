@@ -11,3 +11,10 @@ export interface TaskFacts {
 
 /** A running task of Proxmox Backup Server, with a `type` such as `backup` and an `id` such as `tank:vm/105`. */
 export type BackupServerTask = Omit<TaskFacts, 'upid' | 'node'>;
+
+/** A finished task that was to start a guest, or to stop it or shut it down. */
+export interface GuestPowerTask {
+  readonly vmid: number;
+  readonly request: 'start' | 'stop';
+  readonly startedAtS: number;
+}

@@ -68,6 +68,7 @@ export interface GuestHealthBaseline extends GuestIdentity, HealthBaseline {
   /** The other guests whose shares this one mounts by itself. */
   readonly shareServers?: readonly ShareServer[];
   readonly servesSmb?: true;
+  readonly servesNfs?: true;
 }
 
 export interface ShareServer {

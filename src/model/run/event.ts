@@ -315,6 +315,8 @@ export type RunEvent =
       readonly isWait?: true;
       /** True if the guest was stopped, and its node's reboot starts it. */
       readonly isStartedByReboot?: true;
+      /** The guest that its owner has stopped, so that the run does not expect it to work. */
+      readonly stoppedVmid?: number;
       /** True if the warning describes work that was left undone on the machine, so that the machine's result lists it too. */
       readonly isRemainingWork?: true;
       /** True if the machine got a rejected version during its upgrade, so that its turn ends as failed. */

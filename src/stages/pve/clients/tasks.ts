@@ -8,6 +8,9 @@ import {
 } from '../../../clients/core/command.ts';
 import { pveshGetCommand, clusterTasksQuery, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
 import {
+  isFileNotFound,
+  matchOutputOrThrow,
+  rawQuery,
   runQuery,
   textQuery,
   createUnparsableOutputError,
@@ -15,7 +18,7 @@ import {
   type CommandOutputOrigin,
   type Query,
 } from '../../../clients/core/query.ts';
-import type { TaskFacts } from '../../../model/cluster/task.ts';
+import type { GuestPowerTask, TaskFacts } from '../../../model/cluster/task.ts';
 import { z } from 'zod';
 import { redactLikelySecrets } from '../../../model/secrets/redact.ts';
 import { jsonQuery } from '../../../clients/core/lenient-json.ts';
@@ -104,6 +107,30 @@ function parseActiveTask(line: string, source: CommandOutputOrigin): readonly Ta
     throw createUnparsableOutputError(source, 'a task', line);
   return ended === undefined ? [{ upid, node, type, id, user, startedAtS: Number.parseInt(startedAt, 16) }] : [];
 }
+
+const powerTaskLine = /^UPID:(?:[^:]*:){3}([0-9A-F]{8}):(?:qm|vz)(start|stop|shutdown):(\d{1,10}):/i;
+
+/** Lists the archived starts and stops of a node's guests, oldest first. Source: active_workers in PVE::RESTEnvironment. */
+export const guestPowerTasksQuery: Query<readonly GuestPowerTask[]> = rawQuery(
+  readOnlyCommand(
+    commandTimeoutsMs.file,
+    'grep',
+    '-hE',
+    '^UPID:([^:]*:){4}(qm|vz)(start|stop|shutdown):',
+    '/var/log/pve/tasks/index.1',
+    '/var/log/pve/tasks/index',
+  ),
+  (result, source, fail) => {
+    // The file `index.1` exists only after the first rotation.
+    if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
+    return nonEmptyLines(result.stdout)
+      .map((line): GuestPowerTask => {
+        const [startedAt, verb, vmid] = matchOutputOrThrow(line, powerTaskLine, 'a task', source);
+        return { vmid: Number(vmid), request: verb === 'start' ? 'start' : 'stop', startedAtS: Number.parseInt(startedAt, 16) };
+      })
+      .sort((a, b) => a.startedAtS - b.startedAtS);
+  },
+);
 
 const linesSchema = z.array(z.object({ t: z.string() }));
 

@@ -35,6 +35,8 @@ import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listGuestsDisruptedByStep } from '../../../gates/disruption/disrupted-machines.ts';
 import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
 import { readNameServerDependencies, type InterruptionCircumstances } from './network/name-server-activity.ts';
+import { findShareProtocols } from '../../../gates/disruption/file-servers.ts';
+import { warnOfCutTransfers } from './storage/share-writers.ts';
 import type { Config } from '../../../config/schema.ts';
 
 type Dependencies = readonly QueryResult<MachineDependency>[];
@@ -153,6 +155,7 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
   const cached = context.getClusterState();
   const isServer = (guest: GuestFacts) =>
     servesBackupsOrFiles(guest, cached, config) ||
+    findShareProtocols(guest.vmid, context.state()) !== undefined ||
     cached.nameServers !== undefined ||
     isClusterRouter(guest.vmid, cached) ||
     mayServeStorage(guestToMachineIdentity(guest), cached);
@@ -160,16 +163,37 @@ export async function readDependenciesOfDisruptedGuests(step: Step, context: Run
     return [];
   const { cluster } = await refreshClusterState(context);
   const dependencies: QueryResult<MachineDependency>[] = [];
-  const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, config);
-  const affected = guests.filter((guest) => !isMovedRegardlessOfStep(guest, step, cluster, context));
+  const affected = listGuestsRestartedByHa(step, cluster, context);
   const circumstances = {
     together: affected.map(({ vmid }) => vmid),
     starting: listVmidsStartedBeforeStep(step, context),
     maintenanceNode: step.node,
   };
-  for (const guest of affected)
-    dependencies.push(...(await readGuestDependencies(guest, cluster, circumstances, context)).map((one) => nameProvider(one, guest)));
+  for (const guest of affected) {
+    const found = [
+      ...(await readAwaitedWriters(guest, cluster, context)),
+      ...(await readGuestDependencies(guest, cluster, circumstances, context)),
+    ];
+    dependencies.push(...found.map((one) => nameProvider(one, guest)));
+  }
+  (context.perRun.titlesRestartedByHa ??= new Map()).set(step.id, affected.map(formatGuestTitle));
   return dependencies;
+}
+
+declare module '../../../engine/context/per-run-state.ts' {
+  interface PerRunState {
+    /** The guests that each maintenance step would have restarted when its dependencies were last read, by the step's id. */
+    titlesRestartedByHa?: Map<string, readonly string[]>;
+  }
+}
+
+export async function warnOfTransfersCutByHa({ id }: Step, context: RunContext): Promise<void> {
+  for (const title of context.perRun.titlesRestartedByHa?.get(id) ?? []) await warnOfCutTransfers(title, 'move', context);
+}
+
+function listGuestsRestartedByHa(step: Step, cluster: ClusterState, context: RunContext): readonly GuestFacts[] {
+  const guests = listGuestsDisruptedByStep(step, cluster, context.state().plan, context.runtime.config);
+  return guests.filter((guest) => !isMovedRegardlessOfStep(guest, step, cluster, context));
 }
 
 /** A maintenance step has no effect on a guest that is already leaving, or that the return step has to bring back. */

@@ -85,6 +85,7 @@ async function readCluster(
   const damagedNodes = listMemberHosts(members).flatMap(({ name }) =>
     findDamagingTurn(findMachineRecord(stored.machines, name))?.verdict === 'broken' ? name : [],
   );
+  const openShutdownVmids = stored.machines.flatMap(({ guest, ignoredShutdown }) => (guest && ignoredShutdown ? guest.vmid : []));
   const rejectionsRead = readRejections(shell);
   const kernelWaits = new KernelWaits(runtime, previous, lead);
   const [{ quorum, configured }, view, tasks, ceph, { lock, resolvers }, nodes, network, alertmanager, rejections] = await Promise.all([
@@ -151,6 +152,7 @@ async function readCluster(
     lock,
     ...(await readRecordedTrials(runtime.ports.store)),
     ...(damagedNodes.length === 0 ? {} : { damagedNodes }),
+    ...(openShutdownVmids.length === 0 ? {} : { openShutdownVmids }),
     ...omitUndefined({ alertmanager }),
     ...kernelWaits.summarize(),
     ...(rejections.known && rejections.value.length === 0 ? {} : { rejections }),

@@ -63,8 +63,7 @@ import { findManualNode, findNodeRollback, getPurpose } from '../../../model/run
 import type { RunConfig } from '../../../config/run-config.ts';
 import { joinText, type RichText } from '../../../model/text/rich-text.ts';
 import { sortNodePlans } from './node-order.ts';
-import { describeBackupLockedAutostartGuests, describeStoppedAutostartGuests } from '../../../gates/boot-safety/guest-autostart.ts';
-import { valueOrDefault } from '../../../model/query-result.ts';
+import { describeStoppedAutostartGuests } from '../../../gates/boot-safety/guest-autostart.ts';
 
 /**
  * Plans which nodes are patched, in which order and with which steps.
@@ -221,10 +220,7 @@ export function buildNodePlan(name: string, observed: ClusterState, config: RunC
         !reboots && hasMoves ? describeDrainWithoutReboot(set, scope, cluster, config.drain) : undefined,
         scope === 'ha' && !hasMoves ? describeMaintenanceWithoutMoves(set, cluster, config.drain) : undefined,
         describeEarlyShutdown(planned, name, set, cluster, config),
-        reboots
-          ? describeStoppedAutostartGuests(name, valueOrDefault(cluster.guests, []), getPurpose(config).kind === 'node-rollback')
-          : undefined,
-        reboots ? describeBackupLockedAutostartGuests(name, valueOrDefault(cluster.guests, [])) : undefined,
+        ...(reboots ? describeStoppedAutostartGuests(name, cluster, getPurpose(config).kind === 'node-rollback') : []),
         describeFileServerRestart(name, steps, set, cluster, config),
         describeStaleReplicas(name, getDrainScope(steps), cluster, config),
         ...skippedCeph,

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pmxcfsVersionQuery, activeTasksQuery, readClusterTasks, taskLogQuery } from '../../../../src/stages/pve/clients/tasks.ts';
+import {
+  pmxcfsVersionQuery,
+  activeTasksQuery,
+  guestPowerTasksQuery,
+  readClusterTasks,
+  taskLogQuery,
+} from '../../../../src/stages/pve/clients/tasks.ts';
 import type { Shell } from '../../../../src/ports/shell.ts';
 import { createSimShell } from '../../../../sim/runtime/shell.ts';
 import { threeNodeWorld } from '../../../../sim/world/presets.ts';
@@ -115,4 +121,17 @@ test('never reports a recorded migration failure without a specific cause', () =
     const cause = findFailureCauseInLog(stdout + stderr);
     assert.doesNotMatch(cause, /migration (aborted|problems|finished)|check log|^\d{4}-|ERROR/, name);
   }
+});
+
+test('reads the starts and stops of guests in the order in which they began', () => {
+  const text = [
+    'UPID:pve1:000003EA:00000BBA:00000020:vzstop:110:root@pam: 00000021 OK',
+    'UPID:pve1:000003E9:00000BB9:00000010:qmstart:111:ops@pve!token: 00000022 start failed: QEMU exited with code 1',
+    'UPID:pve1:000003EB:00000BBB:00000030:qmshutdown:111:root@pam: 00000031 OK',
+  ].join('\n');
+  assert.deepEqual(parsed(guestPowerTasksQuery, text), [
+    { vmid: 111, request: 'start', startedAtS: 16 },
+    { vmid: 110, request: 'stop', startedAtS: 32 },
+    { vmid: 111, request: 'stop', startedAtS: 48 },
+  ]);
 });

@@ -1,6 +1,9 @@
 /** Asks the restart gate about each node, and about the guests that its drain restarts. */
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 import { getMachineUnlockSetting, getNodeUnlockSetting } from '../../../../config/unlock.ts';
+import { listUnwantedStarts } from '../../../../gates/boot-safety/guest-autostart.ts';
+import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollback.ts';
+import { findNodeRollback } from '../../../../model/run/run-spec.ts';
 import { assessRestartRisks } from '../../../../gates/boot-safety/restart-risks.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { chooseEvacuationMethod, isShutdownMethod } from '../../../../model/guest-policies/evacuation-method.ts';
@@ -22,7 +25,15 @@ function assessNode({ node, facts: { dkms: _dkms, zfs: _zfs, ...facts } }: Reach
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   if (!isImminent && node !== manualNode && (predictDrainScope(node) !== 'all' || isNodeNeverRebooted(config, node))) return [];
   const unlock = getNodeUnlockSetting(config, node);
-  return assessRestartRisks({ machine: node, role: 'node', facts, pendingPackages: [], unlock }).map((risk) => offerPatching(risk, node));
+  const risks = assessRestartRisks({ machine: node, role: 'node', facts, pendingPackages: [], unlock });
+  return [...risks.map((risk) => offerPatching(risk, node)), ...assessStoppedGuests(node, context)];
+}
+
+/** "Start at boot" is not turned off for an administrator's own reboot, and no guest can be unlocked without quorum. */
+function assessStoppedGuests(node: string, { cluster, config, scope, manualNode }: PreflightContext): readonly Finding[] {
+  if (node === manualNode || isRepairedOutsideCluster(cluster, node, findNodeRollback(config))) return [];
+  const stoppedByRun = (scope.temporaryChanges ?? []).flatMap((change) => (change.kind === 'guest-stopped' ? change.vmid : []));
+  return listUnwantedStarts(node, cluster, stoppedByRun);
 }
 
 function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Finding[] {

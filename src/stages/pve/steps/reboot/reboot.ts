@@ -20,7 +20,7 @@ import { isShuttingDownQuery } from '../../../../clients/linux/systemd/systemd.t
 import { guestToMachineIdentity, nodeToMachineIdentity } from '../../../../gates/disruption/dependencies.ts';
 import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollback.ts';
 import { blameStoppedGuests, mayVotesDependOnUnseenGuest } from '../../../../gates/disruption/routers.ts';
-import { formatGuestTitle } from '../../../../model/guests/guest.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../../model/cluster/node-summary.ts';
 import type { HoldFileContents } from '../../../../model/cluster/node.ts';
@@ -60,6 +60,8 @@ import { beginRound, createSession } from '../../migration/session.ts';
 import { noteBootAfterReboot, recordLateReturn } from '../verify/kernel-records.ts';
 import { findNodeRollback } from '../../../../model/run/run-spec.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
+import { readAwaitedWriters } from '../../discovery/backups/backup-servers.ts';
+import { warnOfCutTransfers } from '../../discovery/storage/share-writers.ts';
 import { suspendAutostart } from './suspend-autostart.ts';
 
 /**
@@ -83,7 +85,10 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   },
   // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
   // right before the reboot is requested.
-  dependencies: ({ node }, _before, context) => readNodeDependencies(node, context),
+  dependencies: async ({ node }, _before, context) => {
+    const writers = listGuestsLeftOnNode(node, context).map((guest) => readAwaitedWriters(guest, context.getClusterState(), context));
+    return [...(await Promise.all(writers)).flat(), ...(await readNodeDependencies(node, context))];
+  },
   run: async (step, { bootId }, context) => {
     const { id, node, trial, by } = step;
     let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
@@ -97,8 +102,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     }
     if (trial !== undefined) await rearmKernelTrialBoot(node, trial, bootId, context);
     let cluster = await assertSafeToReboot(node, context);
-    const hasChangedGuests = await suspendAutostart(node, cluster, context);
     const hasWaited = await announceReboot(node, 'reboot', context);
+    const hasChangedGuests = await suspendAutostart(node, cluster, context);
     // While tasks are running, a guest may be starting on or migrating to this node without having a process yet. The whole cluster is
     // therefore checked again, as it is after a wait.
     if (!state.isQuiet || hasWaited || hasChangedGuests) {
@@ -130,6 +135,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       throw error;
     }
     try {
+      for (const guest of listGuestsLeftOnNode(node, context)) await warnOfCutTransfers(formatGuestTitle(guest), 'shutdown', context);
       await context.record({ type: 'step.acting', step: id });
       await requestNodeReboot(node, method, context);
     } catch (error) {
@@ -204,10 +210,15 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   }),
 };
 
+function listGuestsLeftOnNode(node: string, context: RunContext): readonly GuestFacts[] {
+  const seen = context.getClusterState();
+  return listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
+}
+
 /** Reads what depends on the node, or on the guests that go down with it. */
 export function readNodeDependencies(node: string, context: RunContext): ReturnType<typeof readStorageDependencies> {
   const seen = context.getClusterState();
-  const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
+  const guests = listGuestsLeftOnNode(node, context);
   return readStorageDependencies([nodeToMachineIdentity(getNodeOrThrow(seen, node)), ...guests.map(guestToMachineIdentity)], context);
 }
 

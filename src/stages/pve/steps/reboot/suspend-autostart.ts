@@ -9,9 +9,10 @@ import { guestConfigsQuery } from '../../../../clients/proxmox/guests/guest-conf
 import { guestAutostartCommand } from '../../../../clients/proxmox/guests/qm-pct.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../../../../engine/context/run-context.ts';
 import type { StepHandler } from '../../../../engine/context/step-handler.ts';
-import { listMovesOfGuest, type RunState } from '../../../../engine/journal/run-state.ts';
+import { retractRunWarning, type WarningEvent } from '../../../../engine/waiting/unresponsive-hosts.ts';
 import { revertTemporaryChanges } from '../../../../engine/steps/revert-changes.ts';
-import { listBackupLockedAutostartGuests, listStoppedAutostartGuests } from '../../../../gates/boot-safety/guest-autostart.ts';
+import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollback.ts';
+import { startsAtBoot } from '../../../../gates/boot-safety/guest-autostart.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import {
   formatGuestTitle,
@@ -22,26 +23,35 @@ import {
   type GuestIdentity,
 } from '../../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
-import { buildNodeStepId, type RestoreAutostartStep } from '../../../../model/plan/step.ts';
+import type { RestoreAutostartStep } from '../../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { TemporaryChange } from '../../../../model/run/temporary-change.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
-import { isGuestUp, readNodeBootState } from '../../discovery/guests/live-guests.ts';
+import { readNodeBootState } from '../../discovery/guests/live-guests.ts';
+import { findGuestChange } from '../../guest-decisions/guest-state.ts';
 import { isRebootUnderWay } from './reboot-request.ts';
+import { readStoppedGuests } from './stopped-guests.ts';
 
 type SuspendedAutostart = Extract<TemporaryChange, { kind: 'autostart-off' }>;
 
+const startReasons = {
+  'earlier-run': 'it was an earlier run that shut it down',
+  'possible-failure': 'no task shows that somebody stopped it, so it may have failed',
+} as const;
+
 /** Returns true if there was a guest to change, which takes long enough to make earlier answers stale. */
 export async function suspendAutostart(node: string, cluster: ClusterState, context: RunContext): Promise<boolean> {
-  const run = context.state();
-  // A guest may be down because of the very version that is being rolled back.
-  if (run.rollback !== undefined) return false;
-  const all = valueOrDefault(cluster.guests, []);
-  for (const guest of listBackupLockedAutostartGuests(node, all))
-    if (!hasRunDuringTurn(guest, run)) await warnOfStart(guest, 'a backup has left it locked', context);
+  // Without quorum, no option can be changed.
+  if (isRepairedOutsideCluster(cluster, node, context.state().rollback)) return false;
+  await retractWarningsOfStart(node, cluster, context);
   const guests: GuestFacts[] = [];
-  for (const guest of listStoppedAutostartGuests(node, all))
-    if (!hasRunDuringTurn(guest, run) && !(await isGuestUp(guest, context))) guests.push(guest);
+  for (const { guest, cause, hasBackupLock, hasRunDuringTurn } of await readStoppedGuests(node, cluster, context)) {
+    if (cause === 'owner' && hasRunDuringTurn) await acceptStop(guest, context);
+    if (!startsAtBoot(guest)) continue;
+    if (cause !== 'owner') await context.record(buildStartWarning(guest, startReasons[cause]));
+    else if (hasBackupLock) await warnOfUnwantedStart(guest, 'a backup has left it locked', context);
+    else guests.push(guest);
+  }
   if (guests.length === 0) return false;
   const earlier = findChange(node, context)?.guests.filter(({ vmid }) => guests.every((guest) => guest.vmid !== vmid)) ?? [];
   await context.record({ type: 'change.made', change: { kind: 'autostart-off', node, guests: [...earlier, ...guests.map(identify)] } });
@@ -53,14 +63,27 @@ function identify(guest: GuestFacts): SuspendedAutostart['guests'][number] {
   return { vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest), ...omitUndefined({ uid: getGuestUid(guest) }) };
 }
 
-/** Such a guest was stopped for the reboot, by the run or by hand, or has crashed. */
-function hasRunDuringTurn({ vmid, node }: GuestFacts, run: RunState): boolean {
-  const rejoin = run.steps.get(buildNodeStepId(node, 'rejoin'))?.step;
-  return (
-    (rejoin?.kind === 'rejoin' && rejoin.before.onBoot?.includes(vmid) === true) ||
-    listMovesOfGuest(run, vmid).length > 0 ||
-    run.temporaryChanges.some((change) => 'vmid' in change && change.vmid === vmid)
-  );
+/** The guests may have changed since an earlier attempt at this reboot. */
+async function retractWarningsOfStart(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
+  const titles = valueOrDefault(cluster.guests, []).flatMap((guest) => (guest.node === node ? formatGuestTitle(guest) : []));
+  for (const { subject, headline, advice, isStartedByReboot } of context.state().warnings)
+    if (isStartedByReboot === true && titles.includes(subject))
+      await retractRunWarning({ type: 'warned', subject, headline, advice }, 'its state is read again before the reboot', context);
+}
+
+/** Keeps the run from starting the guest, and from waiting for it. */
+async function acceptStop(guest: GuestFacts, context: RunContext): Promise<void> {
+  const { vmid, node, kind } = guest;
+  if (!context.state().acceptedDown.includes(vmid))
+    await context.record({
+      type: 'warned',
+      subject: formatGuestTitle(guest),
+      headline: `somebody stopped it while ${node} was being patched, so the run leaves it stopped`,
+      advice: rich`if it should run, on ${node}: ${cmd`${getGuestCliTool(kind)} start ${vmid}`}`,
+      stoppedVmid: vmid,
+    });
+  const change = findGuestChange(context.state(), vmid);
+  if (change !== undefined) await context.record({ type: 'change.reverted', change, detail: 'somebody has stopped it' });
 }
 
 /** The node's other guests are down by now, so one refusal does not hold the reboot back. */
@@ -69,16 +92,23 @@ async function turnOffOrWarn(guest: GuestFacts, context: RunContext): Promise<vo
     await runCommandOrThrow(getHostShell(context, guest.node), guestAutostartCommand(guest, false));
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
-    await warnOfStart(guest, error.message, context);
+    await warnOfUnwantedStart(guest, error.message, context);
   }
 }
 
-async function warnOfStart(guest: GuestFacts, obstacle: string, context: RunContext): Promise<void> {
-  const subject = formatGuestTitle(guest);
-  const headline = `it was stopped, but the reboot of ${guest.node} starts it, because "Start at boot" could not be turned off (${obstacle})`;
-  if (context.state().warnings.some((old) => old.subject === subject && old.headline === headline)) return;
-  const advice = rich`if it should not run, on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} shutdown ${guest.vmid}`}`;
-  await context.record({ type: 'warned', subject, headline, advice, isStartedByReboot: true });
+/** The guest is not shut down afterwards, because its owner may have started it or begun to use it by then. */
+function warnOfUnwantedStart(guest: GuestFacts, obstacle: string, context: RunContext): Promise<void> {
+  return context.record(buildStartWarning(guest, `"Start at boot" could not be turned off (${obstacle})`));
+}
+
+function buildStartWarning(guest: GuestFacts, reason: string): WarningEvent {
+  return {
+    type: 'warned',
+    subject: formatGuestTitle(guest),
+    headline: `it was stopped, but the reboot of ${guest.node} starts it, because ${reason}`,
+    advice: rich`if it should not run, on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} shutdown ${guest.vmid}`}`,
+    isStartedByReboot: true,
+  };
 }
 
 /** A failure is only a warning, and the end of the run tries again. */
