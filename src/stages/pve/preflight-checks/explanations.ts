@@ -13,7 +13,7 @@ export const pveCheckExplanations: Readonly<
 > = {
   approval: {
     means:
-      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a further shutdown for it. Newer versions, and further work on guests and other machines, are left out instead, as long as approved work remains.',
+      'The timer runs only approved plans (`timer: approved-plans`). No plan is approved, or the run would now do more than the approved one, such as a further reboot of a node or a changed hook. Newer versions, further work on guests and other machines, and a reboot that would interrupt a further guest are left out instead, as long as approved work remains.',
     fix: rich`Review the plan with ${cmd`proxroll plan`}, then run ${cmd`proxroll approve`}. To start it right away, use ${cmd`proxroll run`}. For a named schedule, add \`--schedule NAME\` to each command.`,
   },
   rollback: {
