@@ -4,6 +4,6 @@ import type { AreaGroup } from './group.ts';
 export const messagesGroup: AreaGroup = {
   name: 'messages',
   requiredPercent: 90,
-  sources: ['src/cli/actions/notifications/news-filter.ts'],
+  sources: ['src/cli/actions/notifications/news-filter.ts', 'src/model/inventory/exposure-rule.ts', 'src/notifications/exposure-news.ts'],
   extraTests: {},
 };

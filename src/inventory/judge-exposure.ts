@@ -12,11 +12,12 @@ import { explainExposure, explainMissingRefresh } from '../model/inventory/expos
 import { graceWithoutRunMs, judgeExposures, type MachineSchedule } from '../model/inventory/exposure-rule.ts';
 import { exposureCauses, exposureLevels, findExposureVerdict, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 import type { InventoryRow } from '../model/inventory/inventory.ts';
-import type { ScheduleStatus } from '../model/schedules/schedule-status.ts';
+import type { HoldingRun, ScheduleStatus } from '../model/schedules/schedule-status.ts';
 import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
+import { findAwaitedMachine, readReservationFinder } from './waiting-machines.ts';
 
 const maxRememberedApprovals = 10;
 const maxSummaryLength = 400;
@@ -85,13 +86,14 @@ async function judgeRows(
     findStartAfter: hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule),
   }));
   const timetable = JSON.stringify([isTimerOn, schedules.map(({ times, settings }) => [times, settings])]);
+  const findReservation = await readReservationFinder(ports.store);
   const judged = rows.flatMap((row) => {
     const earlier = findExposureVerdict(before.verdicts, row);
     const hasMissedRun = earlier?.level === 'overdue' && earlier.runAtMs !== undefined;
     return judgeExposures(row, {
       nowMs,
       isTimerOn,
-      schedules: schedules.flatMap((schedule) => applyToMachine(schedule, row)),
+      schedules: schedules.flatMap((schedule) => applyToMachine(schedule, row, findReservation(row))),
       isTimetableNew: before.timetable !== '' && before.timetable !== timetable && !hasMissedRun,
       clusterHolds: hold === undefined ? [] : parseHoldPeriods(hold.text),
       kernelSeriesDays: config.new_kernel_series_days,
@@ -103,7 +105,11 @@ async function judgeRows(
   });
   const verdicts = judged.map(({ row, ...judgement }): ExposureVerdict => {
     const { level, cause, exposure, run } = judgement;
-    const [summary, advice] = explainExposure(judgement, row, { statuses, refreshError: before.refreshFailure?.why });
+    const [summary, advice] = explainExposure(judgement, row, {
+      statuses,
+      reservedBy: findReservation(row),
+      refreshError: before.refreshFailure?.why,
+    });
     const text = { summary: toSingleLine(summary, maxSummaryLength), steps: toAdviceSteps(advice) };
     return {
       machine: row.title,
@@ -112,6 +118,7 @@ async function judgeRows(
       cause,
       sinceMs: exposure.sinceMs,
       runAtMs: hasOtherTimes ? undefined : run?.atMs,
+      waitsFor: findAwaitedMachine(judgement, config),
       ...text,
     };
   });
@@ -142,13 +149,14 @@ function createStartFinder({ times, config }: Schedule): (ms: number) => number 
 
 type KnownSchedule = Schedule & Pick<MachineSchedule, 'findStartAfter' | 'approvalsMs'> & { readonly status: ScheduleStatus | undefined };
 
-function applyToMachine(schedule: KnownSchedule, row: InventoryRow): readonly MachineSchedule[] {
+function applyToMachine(schedule: KnownSchedule, row: InventoryRow, reservedBy: HoldingRun | undefined): readonly MachineSchedule[] {
   const { name, settings, config, status, findStartAfter, approvalsMs } = schedule;
   const installs = row.schedules?.includes(name) ?? true;
   // A row lists only the schedules that install. The targets of one that only restarts are taken to include the machine.
   if (!installs && (config.upgrade !== 'none' || settings?.stages?.includes(`${row.kind}s`) === false)) return [];
-  const { heldUpBy, notStarted, lastRun, resumesAtMs = Infinity, staleAtMs = 0 } = status ?? {};
+  const { heldUpBy = reservedBy, notStarted, lastRun, resumesAtMs = Infinity, staleAtMs = 0 } = status ?? {};
   const hasFailed = notStarted !== undefined || lastRun?.postponed !== undefined || lastRun?.outcome === 'refused';
+  const holdUp = heldUpBy?.waitsFor === 'undrain' ? 'drain' : 'paused-run';
   return [
     {
       name,
@@ -157,7 +165,7 @@ function applyToMachine(schedule: KnownSchedule, row: InventoryRow): readonly Ma
       findStartAfter,
       approvalsMs,
       continuesAtMs: resumesAtMs <= staleAtMs ? resumesAtMs : undefined,
-      obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : 'paused-run',
+      obstacle: heldUpBy === undefined ? (hasFailed ? 'not-started' : undefined) : holdUp,
     },
   ];
 }

@@ -18,6 +18,7 @@ import { getClusterName, type ClusterState } from '../model/cluster/cluster-stat
 import type { SupportEndDates } from '../model/inventory/end-of-support.ts';
 import { getInventoryRowId, type Inventory, type InventoryRow, type PackageListRefreshAttempt } from '../model/inventory/inventory.ts';
 import { addTodayToHistory, addUnreadableTime, findContinuedRow, mergeInventoryRow } from '../model/inventory/merge.ts';
+import { followReinstalls } from '../model/inventory/reinstalls.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { hasStepRole } from '../model/plan/step.ts';
@@ -37,6 +38,8 @@ export interface InventoryRefreshOptions {
   readonly fetchLists: boolean;
   /** The machines whose lists stay as they are all the same. */
   readonly keptLists?: readonly string[];
+  /** If it is given, the other machines keep their stored rows. */
+  readonly only?: readonly string[];
 }
 
 export interface CollectedInventory {
@@ -53,7 +56,7 @@ const maxRunsSinceRefresh = 3;
 export async function collectInventory(
   runtime: Runtime,
   cluster: ClusterState,
-  { fetchLists, keptLists = [] }: InventoryRefreshOptions,
+  { fetchLists, keptLists = [], only }: InventoryRefreshOptions,
 ): Promise<CollectedInventory> {
   const { store, clock } = runtime.ports;
   const previous = valueOrDefault(await readInventory(store), undefined);
@@ -76,6 +79,7 @@ export async function collectInventory(
     const stored = previousRows.get(getInventoryRowId(target.row));
     const previousRow = findContinuedRow(target.row, stored);
     const { kind, title } = target.row;
+    if (stored !== undefined && only?.includes(title) === false) return { row: stored };
     const dates = kind === 'node' ? history.nodes[title] : findMachineRecord(context.history.records, title)?.patchDates;
     const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.
@@ -89,7 +93,8 @@ export async function collectInventory(
         inspectTarget({ ...target, row: listed }, { ...context, ...limits, previous: previousRow }),
       );
       const inspected = 'why' in result ? { row: { ...listed, readError: result.why } } : result;
-      const merged = mergeInventoryRow({ ...inspected.row, checkedAtMs }, previousRow);
+      const reinstalls = previousRow && lastRun && findReinstalls(previousRow, lastRun, clock.now());
+      const merged = mergeInventoryRow({ ...inspected.row, checkedAtMs, ...omitUndefined({ reinstalls }) }, previousRow);
       return { ...inspected, row: addDrainToRow(addUnreadableTime(merged, previousRow, clock.now()), drain) };
     } finally {
       release();
@@ -129,6 +134,11 @@ export async function collectInventory(
       patchStatus === undefined ? [] : { ...patchStatus, stage: getInventoryRowStage(row, runtime) },
     ),
   };
+}
+
+function findReinstalls(previous: InventoryRow, { plan, beganAtMs }: RunState, nowMs: number): InventoryRow['reinstalls'] {
+  const turn = [...(plan?.nodePlans ?? []), ...(plan?.machines ?? [])].find(({ node }) => node === previous.title);
+  return followReinstalls(previous, { beganAtMs, changes: turn?.set?.changes ?? [] }, nowMs);
 }
 
 /** Returns the name of the stage that patches the machine. */

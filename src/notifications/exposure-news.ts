@@ -74,10 +74,11 @@ export function compareExposures(
   const entries = [...open.values()];
   const causes = new Set(entries.flatMap((entry) => (isDue(entry, entry.verdict) ? entry.verdict.cause : [])));
   const named = entries.filter((entry) => isDue(entry, entry.verdict) || (causes.has(entry.verdict.cause) && !isExplained(entry.verdict)));
-  // A fix that is only excused, for example by a new hold, is still missing.
+  // A fix that is only excused, for example by a new hold, or that now waits for a restart, is still missing.
   const closed = before.filter((entry) => !open.has(entry.key) && isOverdue(entry) && entry.state === 'reported');
+  // An end would also read as an all-clear while a known problem keeps a newer fix away.
   const lasts = (entry: ReportedExposure): boolean =>
-    verdicts.some((one) => isSameMachine(one, entry) && one.sinceMs <= entry.seenAtMs && !isSeparate(one));
+    verdicts.some((one) => isSameMachine(one, entry) && (one.sinceMs <= entry.seenAtMs || isExplained(one)) && !isSeparate(one));
   return {
     groups: [...causes].map((cause) => {
       const members = named.filter(({ verdict }) => verdict.cause === cause);
@@ -96,7 +97,7 @@ export function compareExposures(
 
 /** No run ends such an exposure, and it has its own reminder. */
 function isSeparate({ cause }: ExposureVerdict): boolean {
-  return ['out-of-support', 'package-hold', 'rejected', 'kernel-pin', 'setting', 'manual-restart'].includes(cause);
+  return ['out-of-support', 'package-hold', 'rejected', 'kernel-pin', 'setting'].includes(cause);
 }
 
 /** Notes that the reminder of other problems has named these exposures. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addOverdueProblems, type ExposureVerdict } from '../../src/model/inventory/exposure-verdict.ts';
+import { addOverdueProblems, isExplainedByOtherMachine, type ExposureVerdict } from '../../src/model/inventory/exposure-verdict.ts';
 import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
 import { toReadableNotification } from '../../src/model/notifications/layout.ts';
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
@@ -50,6 +50,22 @@ test('gives no all-clear for a fix that is only expected again', () => {
   );
 });
 
+test('gives no all-clear for a fix that still needs a restart', () => {
+  assert.deepEqual(
+    listNews(30, (day) => (day < 20 ? [day < 2 ? nas : { ...nas, level: 'row-only', cause: 'manual-restart' }] : [])),
+    ['0 nas', '20 end'],
+  );
+});
+
+test('gives no all-clear while a known problem keeps a newer fix away', () => {
+  const { reported } = compareExposures([], [nas], () => false, 0);
+  const newer: ExposureVerdict = { ...nas, level: 'expected', sinceMs: dayMs };
+  assert.deepEqual(
+    [true, false].map((isExplained) => compareExposures(reported, [newer], () => isExplained, dayMs).ended.length),
+    [0, 1],
+  );
+});
+
 test('leaves an exposure to another problem only while that has reminders', () => {
   assert.deepEqual(
     listNews(30, () => [nas], 18),
@@ -60,6 +76,14 @@ test('leaves an exposure to another problem only while that has reminders', () =
   assert.deepEqual(
     others.map((other) => addOverdueProblems([other], [{ ...nas, cause: 'none' }]).length),
     [1, 2, 2],
+  );
+});
+
+test('only a problem of the lead node explains the wait for it', () => {
+  const waiting: ExposureVerdict = { ...nas, machine: 'pve2', cause: 'withheld', waitsFor: 'pve1' };
+  assert.deepEqual(
+    ['pve1', 'pve3'].map((machine) => isExplainedByOtherMachine(waiting, [{ machine, kind: 'worse', summary: '', steps: [], sinceMs: 0 }])),
+    [true, false],
   );
 });
 

@@ -18,7 +18,7 @@ const resumed = 'systemctl start --no-block proxroll-resume.service';
  *
  * @param proxroll The script that stands in for proxroll. By default it cannot record a kill.
  */
-function createNode(t: TestContext, proxroll = 'exit 1') {
+function createNode(t: TestContext, proxroll = 'exit 1', line = stopCommand) {
   const root = mkdtempSync(join(tmpdir(), 'proxroll-kill-'));
   t.after(() => rmSync(root, { recursive: true }));
   for (const folder of ['bin', 'run', 'state']) mkdirSync(join(root, folder));
@@ -36,7 +36,7 @@ function createNode(t: TestContext, proxroll = 'exit 1') {
     ),
   };
   for (const [name, body] of Object.entries(programs)) writeFileSync(join(root, 'bin', name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
-  const command = stopCommand.replaceAll('/usr/bin/', '').replaceAll('/usr/share/proxroll/', '');
+  const command = line.replaceAll('/usr/bin/', '').replaceAll('/usr/share/proxroll/', '');
   const end = (EXIT_CODE?: string, EXIT_STATUS?: string, JOB = '') => {
     const SERVICE_RESULT = EXIT_STATUS === undefined || EXIT_STATUS === '0' ? 'success' : 'exit-code';
     const env = { SERVICE_RESULT, PATH: `${root}/bin:/usr/bin:/bin`, PROXROLL_ARGS: '-c /etc/a.yaml', EXIT_CODE, EXIT_STATUS, JOB };
@@ -112,6 +112,26 @@ test('root gets mail about a service that fails by itself, weekly while that las
   assert.equal(firstLine(end('exited', '2')), 'mail to root');
   end('exited', '0');
   assert.equal(firstLine(end('exited', '203')), 'mail to root');
+});
+
+test('root gets mail weekly about a failing refresh that nothing else reports', (t) => {
+  const refreshUnit = readFileSync(new URL('../../systemd/proxroll-updates.service', import.meta.url), 'utf8');
+  const { root, end } = createNode(t, 'exit 1', /^ExecStopPost=\+(.*)$/m.exec(refreshUnit)?.[1] ?? '');
+  const age = (name: string, days: number): void => utimesSync(join(root, 'state', name), 0, Date.now() / 1000 - days * 86_400);
+  assert.equal(end('exited', '0').stdout, '');
+  for (const [name, days] of [
+    ['exposure-alerts.json', 3],
+    ['mailed-run', 8],
+    ['mailed-config', 8],
+  ] as const) {
+    writeFileSync(join(root, 'state', name), '');
+    assert.equal(end('exited', '2').stdout, '');
+    age(name, days);
+  }
+  assert.match(end('exited', '2').stdout, /^mail to root\nSubject: proxroll cannot check for security fixes on \S+\n\nunknown key rebot\n/);
+  assert.equal(end('exited', '2').stdout, '');
+  age('mailed-refresh', 7);
+  assert.equal(firstLine(end('exited', '2')), 'mail to root');
 });
 
 test('root gets mail about a message that was not delivered', (t) => {

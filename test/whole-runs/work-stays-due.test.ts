@@ -122,6 +122,7 @@ schedules:
   program.config = config;
   endOutage();
   await until(53);
+  assert.deepEqual(watch.seen.messages.find(({ kind }) => kind === 'blocked')?.warnsOf, ['pve1']);
   assert.match(JSON.stringify(messages.splice(0)), /has not made up for a missed start/);
   assert.equal((await type('approve --yes --schedule monthly')).exit, 0);
   await until(61);

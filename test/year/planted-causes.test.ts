@@ -78,6 +78,17 @@ const causes: Readonly<Record<string, Cause>> = {
     plant: ({ program, system, repositories }) =>
       repeatDaily(program.clock, '15:00', () => repositories.publishSecurityFix(library, [system])),
   },
+  'the guest runs only by day': {
+    machine: 'ct 110',
+    plant: ({ program: { clock, world } }) => {
+      repeatDaily(clock, '23:00', () => world.guests.halt(world.guest(110), 'operator'));
+      repeatDaily(clock, '08:00', () => void world.guests.start(world.guest(110), world.node(ownNode)));
+    },
+  },
+  'another tool restores the old version after each refresh': {
+    machine: 'ct 110',
+    plant: ({ program, system }) => repeatDaily(program.clock, '08:00', () => system.apt.installed.set(library, '0.9-1')),
+  },
   'the timer is stopped': { machine: 'ct 110', plant: ({ systemd }) => systemd.stopTimer() },
   'the server is off at night': { machine: 'ct 110', plant: ({ systemd }) => systemd.switchOffAtNight() },
   'a hold is forgotten': { machine: 'ct 110', plant: ({ systemd }) => systemd.run(['hold', '--cluster', '--reason', 'audit']) },

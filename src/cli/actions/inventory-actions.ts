@@ -6,6 +6,7 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import { collectInventory } from '../../inventory/refresh.ts';
 import { expireMachineFiles } from '../../engine/cves/expire-files.ts';
 import { saveRefreshedInventory } from '../../inventory/save.ts';
+import type { Inventory } from '../../model/inventory/inventory.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
 import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
@@ -22,6 +23,8 @@ import { canBePassed } from '../../engine/paused-runs/reservations.ts';
 import { hasWave } from '../../engine/journal/turn-waves.ts';
 import { expireCopiesBetweenRuns, expireCopiesIfDue } from '../../inventory/expire-copies.ts';
 import { updateExposureVerdicts } from '../../inventory/judge-exposure.ts';
+import { listStartedGuests } from '../../inventory/started-guests.ts';
+import { tryRead } from '../../stages/pve/discovery/try-read.ts';
 import { isRecent } from '../../model/inventory/status.ts';
 
 /** After a boot, the refresh that was missed has this long to catch up. */
@@ -46,13 +49,28 @@ export function createInventoryActions(
 > {
   const { store, clock } = runtime.ports;
   const { redact = String } = runtime;
-  const refresh = async (): Promise<string | undefined> => {
-    const cluster = await discoverCluster(runtime);
+  const collect = async (
+    cluster: ClusterState,
+    scope?: { readonly only: readonly string[] },
+  ): Promise<{ inventory: Inventory; reason: string | undefined; paused: readonly RunState[] }> => {
     const reason = await findReasonToKeepPackageLists(store, cluster);
     const paused = reason === undefined ? await listUnfinishedRuns(store) : [];
     for (const state of paused) await ignoreDiskFullError(markAsPassed(store, state));
     const keptLists = paused.flatMap(listMachinesWithPlannedLists);
-    const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined, keptLists });
+    const { inventory } = await collectInventory(runtime, cluster, { fetchLists: reason === undefined, keptLists, ...scope });
+    return { inventory, reason, paused };
+  };
+  /** A cluster that cannot be read is left to the daily refresh, which reports that. */
+  const inspectStartedGuests = async (): Promise<void> => {
+    const only = await listStartedGuests(runtime);
+    if (only.length === 0) return;
+    const cluster = await tryRead(() => discoverCluster(runtime));
+    if (cluster.known && !(await isServiceActive()))
+      await saveRefreshedInventory(runtime.ports, (await collect(cluster.value, { only })).inventory);
+  };
+  const refresh = async (): Promise<string | undefined> => {
+    const cluster = await discoverCluster(runtime);
+    const { inventory, reason, paused } = await collect(cluster);
     await recheckUpdatedMachines(runtime, cluster);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
@@ -84,7 +102,8 @@ export function createInventoryActions(
       updateMachineRecords(runtime.ports, (records) => records.map((record) => (record.title === title ? acceptMachine(record) : record))),
     expireCopies: () => expireCopiesIfDue(runtime, isServiceActive),
     watchExposure: async () => {
-      if ((clock.uptime?.()?.uptimeMs ?? Infinity) >= bootGraceMs && !(await isServiceActive())) await reportExposure();
+      if ((clock.uptime?.()?.uptimeMs ?? Infinity) < bootGraceMs || (await isServiceActive())) return;
+      await ignoreDiskFullError(inspectStartedGuests()).finally(() => reportExposure());
     },
     refreshInventory: async () => {
       if (await isServiceActive()) {

@@ -37,7 +37,7 @@ import { startsMoreThanWeekly } from '../../model/schedules/schedule-times.ts';
 import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './notifications/schedule-dates.ts';
 import { addPauseParagraphs, addResultParagraphs } from './notifications/run-paragraphs.ts';
 import { awaitsLateNode } from '../../engine/paused-runs/returned-node.ts';
-import { buildExposureNotifications } from '../../notifications/exposure-messages.ts';
+import { addWaitingMachines, buildExposureNotifications } from '../../notifications/exposure-messages.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
@@ -213,7 +213,10 @@ export function createNotificationListener(
         );
       }
       // A drained node has its own daily reminder.
-      if (message.kind === 'drained') notify(withOutcomes(message, state));
+      if (message.kind === 'drained')
+        notifyNews(async () => [
+          addWaitingMachines(withOutcomes(message, state) ?? message, await alarms.claimWaitingMachines('drain', clock)),
+        ]);
       else
         notifyNews(() =>
           news.filterRefusal(

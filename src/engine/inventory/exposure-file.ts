@@ -13,6 +13,7 @@ const verdictSchema = z.object({
   cause: z.enum(exposureCauses),
   sinceMs: z.number(),
   runAtMs: z.number().optional(),
+  waitsFor: z.string().optional(),
   summary: z.string(),
   steps: z.array(z.object({ text: z.string(), command: z.string().optional() })).readonly(),
 });

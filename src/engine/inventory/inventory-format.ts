@@ -85,6 +85,7 @@ const rowSchema = z.object({
   isStopped: z.literal(true).exactOptional(),
   runningSinceMs: timeMs.exactOptional(),
   unreadableSinceMs: timeMs.exactOptional(),
+  reinstalls: z.object({ packages: z.array(text), firstSeenAtMs: timeMs, firstRunAtMs: timeMs, lastRunAtMs: timeMs }).exactOptional(),
   release: z
     .object({ name: text, supportEndsOn: day.exactOptional(), mayHaveEndedEarlier: z.literal(true).exactOptional() })
     .exactOptional(),

@@ -2,7 +2,7 @@
 import { formatReleaseHoldHint, nodeHoldPath } from '../holds-and-freezes/holds-and-freezes.ts';
 import { withholdingTexts } from '../rejected-versions/rejection-text.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
-import { describeHoldingRun, getHoldUpAdvice, type ScheduleStatus } from '../schedules/schedule-status.ts';
+import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../schedules/schedule-status.ts';
 import { posixQuote } from '../text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import type { Judgement } from './exposure-rule.ts';
@@ -13,6 +13,8 @@ type Explanation = readonly [summary: string, advice: RichText];
 
 export interface SiteCauses {
   readonly statuses: readonly ScheduleStatus[];
+  /** The unfinished run that keeps other runs away from this machine. */
+  readonly reservedBy?: HoldingRun | undefined;
   readonly refreshError?: string | undefined;
 }
 
@@ -25,7 +27,7 @@ export function explainMissingRefresh(error: string | undefined): Explanation {
 export function explainExposure(
   { exposure, cause, run, level }: Judgement,
   row: InventoryRow,
-  { statuses, refreshError }: SiteCauses,
+  { statuses, reservedBy, refreshError }: SiteCauses,
 ): Explanation {
   const what = describeExposure(exposure);
   const target = posixQuote(`${row.vmid ?? row.name}`);
@@ -45,8 +47,9 @@ export function explainExposure(
         `${row.hold?.node === undefined ? 'it' : `node ${row.hold.node}`} is on hold${level === 'choice' ? ', with no end date' : ''}`,
         formatReleaseHoldHint(row.hold?.node ?? row.title, row.hold?.path ?? nodeHoldPath),
       ];
+    case 'drain':
     case 'paused-run': {
-      const paused = status?.heldUpBy ?? statuses.find(({ heldUpBy }) => heldUpBy !== undefined)?.heldUpBy;
+      const paused = status?.heldUpBy ?? reservedBy ?? statuses.find(({ heldUpBy }) => heldUpBy !== undefined)?.heldUpBy;
       return paused === undefined ? [what, details] : [`patching waits for ${describeHoldingRun(paused)}`, getHoldUpAdvice(paused)];
     }
     case 'not-started': {
@@ -81,6 +84,13 @@ export function explainExposure(
       return exposure.kind === 'withheld'
         ? [what, withholdingTexts[exposure.cause].describeRemedy(schedule)]
         : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${packages}`}`];
+    case 'undone':
+      return [what, 'look for what restores the old version, such as a configuration tool or a daily reset to a snapshot'];
+    case 'off-during-runs':
+      return [
+        `${what}, because the guest is off during its runs`,
+        rich`give it a schedule at a time when it is on, or patch it while it runs: ${cmd`proxroll run ${target}`}`,
+      ];
     case 'skipped':
       return [`${what}, because runs skip it (${row.skipReason?.why})`, row.skipReason?.fix ?? details];
     case 'none':

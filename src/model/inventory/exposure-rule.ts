@@ -21,6 +21,10 @@ const graceAfterRunMs = 3 * dayMs;
 export const graceWithoutRunMs = 167 * 3_600_000;
 /** A node's next kernel brings a reboot anyway, so a fix may wait this long for one. */
 const kernelIntervalMs = 30 * dayMs;
+/** A guest that was started this recently is in use, although the daily refresh finds it stopped. */
+const dailyUseMs = dayMs;
+/** The fixes of a guest that is started on working days keep their age over a long weekend. */
+const regularUseMs = 4 * dayMs;
 
 /** A schedule, as it applies to one machine. */
 export interface MachineSchedule {
@@ -33,7 +37,7 @@ export interface MachineSchedule {
   readonly approvalsMs?: readonly number[] | undefined;
   /** When its last run continues, which needs a second window. */
   readonly continuesAtMs?: number | undefined;
-  readonly obstacle?: 'paused-run' | 'not-started' | undefined;
+  readonly obstacle?: 'paused-run' | 'drain' | 'not-started' | undefined;
 }
 
 export interface ExposureFacts {
@@ -86,7 +90,12 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
   const { nowMs, clusterHolds } = facts;
   const excuse = (level: ExposureLevel, cause: ExposureCause): Decision => ({ level, cause, countsFromMs: nowMs });
   if (!row.enrolled || row.exclusion !== undefined) return excuse('row-only', 'none');
-  if (row.isStopped === true) return { level: 'row-only', cause: 'none', countsFromMs: facts.isRefresh ? nowMs : fromMs };
+  if (row.isStopped === true && !wasStartedWithin(dailyUseMs, row, facts))
+    return {
+      level: 'row-only',
+      cause: 'none',
+      countsFromMs: facts.isRefresh && !wasStartedWithin(regularUseMs, row, facts) ? nowMs : fromMs,
+    };
   // Most updates of apk leave old code running, and nothing says which of them are fixes.
   if (exposure.kind === 'needs-restart' && exposure.mayBeOrdinary === true)
     return { level: 'row-only', cause: 'manual-restart', countsFromMs: exposure.sinceMs };
@@ -121,6 +130,14 @@ function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number
   const isChoice = cause === 'setting' || cause === 'manual-restart';
   const inTime = run === undefined || isChoice || exposure.kind === 'unreadable' ? 'row-only' : 'expected';
   return { level: nowMs < deadlineMs ? inTime : isChoice ? 'choice' : 'overdue', cause, countsFromMs, ...(run && { run }) };
+}
+
+function wasStartedWithin(periodMs: number, { runningSinceMs = -Infinity }: InventoryRow, { nowMs }: ExposureFacts): boolean {
+  return nowMs - runningSinceMs < periodMs;
+}
+
+function isUnfinishedRun(obstacle: MachineSchedule['obstacle']): obstacle is 'paused-run' | 'drain' {
+  return obstacle === 'paused-run' || obstacle === 'drain';
 }
 
 function findChoice(exposure: Exposure): ExposureCause | undefined {
@@ -184,12 +201,18 @@ function findCause(exposure: Exposure, row: InventoryRow, run: ScheduledRun | un
     const isNeverRestarted = facts.schedules.length > 0 && !facts.schedules.some(({ restarts }) => restarts);
     if (exposure.manualRestartAdvice !== undefined || isNeverRestarted) return 'manual-restart';
   }
-  const obstacle = (run?.schedule ?? facts.schedules.find((schedule) => schedule.obstacle === 'paused-run'))?.obstacle;
-  if (exposure.kind === 'unreadable') return isUnchecked(row, facts) ? 'no-refresh' : obstacle === 'paused-run' ? obstacle : 'unreadable';
+  const obstacle = (run?.schedule ?? facts.schedules.find((schedule) => isUnfinishedRun(schedule.obstacle)))?.obstacle;
+  if (exposure.kind === 'unreadable') return isUnchecked(row, facts) ? 'no-refresh' : isUnfinishedRun(obstacle) ? obstacle : 'unreadable';
   if (!facts.isTimerOn) return 'timer-off';
   if (run === undefined) return 'unscheduled';
   if (obstacle !== undefined) return obstacle;
   if (isUnchecked(row, facts) && facts.isRefreshFailing) return 'no-refresh';
   if (exposure.kind === 'withheld' || exposure.kind === 'kept-back') return 'withheld';
+  return findMachineCause(exposure, row, facts);
+}
+
+function findMachineCause(exposure: Exposure, row: InventoryRow, facts: ExposureFacts): ExposureCause {
+  if (exposure.kind === 'pending' && exposure.isUndone === true) return 'undone';
+  if (row.isStopped === true || (row.skipReason === undefined && wasStartedWithin(dailyUseMs, row, facts))) return 'off-during-runs';
   return row.skipReason === undefined ? 'none' : 'skipped';
 }

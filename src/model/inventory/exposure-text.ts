@@ -17,7 +17,7 @@ export function describeExposure(exposure: Exposure): string {
 function describeReason(reason: MissingFixReason): string {
   switch (reason.kind) {
     case 'pending':
-      return 'not installed yet';
+      return reason.isUndone === true ? 'removed again after each run' : 'not installed yet';
     case 'held':
       return reason.pinnedIn === undefined ? 'blocked by a package hold' : 'blocked by a pin';
     case 'kept-back':

@@ -22,6 +22,7 @@ export const exposureCauses = [
   'no-refresh',
   'cluster-hold',
   'paused-run',
+  'drain',
   'not-started',
   'unscheduled',
   'machine-hold',
@@ -33,6 +34,8 @@ export const exposureCauses = [
   'manual-restart',
   'unreadable',
   'withheld',
+  'undone',
+  'off-during-runs',
   'skipped',
   'none',
 ] as const;
@@ -47,6 +50,8 @@ export interface ExposureVerdict {
   readonly sinceMs: number;
   /** The start of the run that ends the exposure, or should have. */
   readonly runAtMs?: number | undefined;
+  /** The lead node, if the fix waits for it. */
+  readonly waitsFor?: string | undefined;
   /** A clause without the machine's name. It is the same for all machines if the cause concerns the whole site. */
   readonly summary: string;
   readonly steps: readonly AdviceStep[];
@@ -76,6 +81,11 @@ export function isExplainedByProblem(verdict: ExposureVerdict, problems: readonl
   return problems.some(
     (problem) => isSameMachine(problem, verdict) && kinds.includes(problem.kind) && (problem.isUnwatched ?? problem.isUnconfirmed) !== true,
   );
+}
+
+/** Returns true if the fix waits for another machine, whose problem has a weekly reminder. */
+export function isExplainedByOtherMachine(verdict: ExposureVerdict, problems: readonly MachineProblem[]): boolean {
+  return verdict.waitsFor !== undefined && isExplainedByProblem({ ...verdict, machine: verdict.waitsFor }, problems);
 }
 
 /** Adds one problem for each machine with an overdue exposure that no other problem explains. */

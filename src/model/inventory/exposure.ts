@@ -9,11 +9,12 @@ import type { RichText } from '../text/rich-text.ts';
 import type { InventoryRow, OpenFix, PendingUpdate, Release, UpdateReading } from './inventory.ts';
 import { assessInventoryRow, getSupportEndMs, hasSupportEnded, maxInventoryAgeMs } from './status.ts';
 import { getFixName, listOfferedFixes } from './offered-fixes.ts';
+import { isLastingSeries } from './reinstalls.ts';
 
 /** Why a security fix is not in use. */
 export type MissingFixReason =
-  /** Nothing about the package keeps a run from installing it. */
-  | { readonly kind: 'pending' }
+  /** Nothing about the package keeps a run from installing it. If it `isUndone`, runs do install it, but it does not stay. */
+  | { readonly kind: 'pending'; readonly isUndone?: true }
   /** The package is on hold or pinned in the machine's package manager. */
   | { readonly kind: 'held'; readonly pinnedIn?: string }
   | { readonly kind: 'kept-back' }
@@ -38,7 +39,7 @@ export function findExposure(row: InventoryRow, nowMs: number): Exposure | undef
 
 /** Returns one exposure for each reason, oldest first. A machine that is stopped or unreadable keeps the fixes that it last lacked. */
 export function listExposures(row: InventoryRow, nowMs: number): readonly Exposure[] {
-  return [...listEndOfSupport(row, nowMs), ...listMissingFixes(row), ...listUnreadable(row, nowMs)]
+  return [...listEndOfSupport(row, nowMs), ...listUndoneFixes(row), ...listMissingFixes(row), ...listUnreadable(row, nowMs)]
     .map((exposure) => ({ ...exposure, sinceMs: Math.min(exposure.sinceMs, nowMs) }))
     .sort((a, b) => a.sinceMs - b.sinceMs);
 }
@@ -60,6 +61,11 @@ function listUnreadable(row: InventoryRow, nowMs: number): readonly Exposure[] {
   const why = explainUnreadable(row, nowMs);
   const sinceMs = row.unreadableSinceMs ?? row.reading?.readAtMs ?? row.checkedAtMs ?? nowMs;
   return why === undefined || nowMs - sinceMs <= maxInventoryAgeMs ? [] : [{ kind: 'unreadable', why, sinceMs }];
+}
+
+function listUndoneFixes({ reinstalls }: InventoryRow): readonly Exposure[] {
+  if (reinstalls === undefined || !isLastingSeries(reinstalls)) return [];
+  return [{ kind: 'pending', isUndone: true, packages: reinstalls.packages, sinceMs: reinstalls.firstSeenAtMs }];
 }
 
 function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Exposure[] {

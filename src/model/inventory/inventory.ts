@@ -68,10 +68,20 @@ export interface InventoryRow {
   readonly hold?: ActiveHold & { readonly node?: string };
   /** True for a guest that is known to be stopped, paused or hibernated. */
   readonly isStopped?: true;
-  /** When a refresh first found the guest running after it was last seen stopped. */
+  /** When a refresh first found the guest running after a stop. It outlasts the next stop. */
   readonly runningSinceMs?: number;
   /** Since when no refresh could tell which fixes the machine lacks. A guest that is stopped has no such time. */
   readonly unreadableSinceMs?: number;
+  readonly reinstalls?: Reinstalls;
+}
+
+/** A series of daily runs that have each found fixes missing which had been in use. */
+export interface Reinstalls {
+  readonly packages: readonly string[];
+  /** The first sighting of the oldest of these fixes. */
+  readonly firstSeenAtMs: number;
+  readonly firstRunAtMs: number;
+  readonly lastRunAtMs: number;
 }
 
 /** When a machine's security fixes were first seen, and when they came into use. */

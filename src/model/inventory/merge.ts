@@ -87,8 +87,7 @@ export function addUnreadableTime(row: InventoryRow, previous: InventoryRow | un
 }
 
 function selectRunningTime(fresh: InventoryRow, previous: InventoryRow): number | undefined {
-  if (fresh.isStopped === true) return undefined;
-  const sinceMs = previous.isStopped === true ? fresh.checkedAtMs : previous.runningSinceMs;
+  const sinceMs = previous.isStopped === true && fresh.isStopped !== true ? fresh.checkedAtMs : previous.runningSinceMs;
   return sinceMs === undefined ? undefined : Math.min(sinceMs, fresh.checkedAtMs ?? sinceMs);
 }
 

@@ -63,6 +63,7 @@ test('a half-upgraded node keeps only its own guest unpatched, and is reminded o
   assert.deepEqual(listUnfixed(), [111]);
   const [reminder, ...others] = messages.slice(sentCount).filter(({ severity }) => severity !== 'info');
   assert.match(JSON.stringify(reminder), /still paused/);
+  assert.match(JSON.stringify(reminder), /shop[^"]* waiting for security fixes/);
   assert.deepEqual(others, []);
   assert.equal((await type('status')).exit, 4);
   assert.match((await type('plan --schedule nightly')).output, /ct 111 \(shop\).*it waits for the paused run of schedule monthly/);

@@ -77,3 +77,19 @@ test('a server that is off at night gets one notice, advice about the time, and 
   assert.equal(site.readWarnings().match(/change schedules\.nightly\.schedule to a time when this node is on/g)?.length, 2);
   assert.match(site.readWarnings(), /ct 110 \(wiki\): waiting for security fixes/);
 });
+
+test('the reminder of a drain names the machines that wait for it, and is their only message', async () => {
+  const { type, repositories, until, messages } = await installUnattended(
+    { nodes: { pve1: {}, pve2: {}, pve3: {} }, guests: {} },
+    '',
+    'guests.patch: { type:ct: true }\nschedules: { nightly: { schedule: [daily 04:00] } }',
+  );
+  await type('drain pve3 --yes');
+  repositories.publishSecurityFix('sudo');
+  await until(15);
+  assert.deepEqual(
+    messages.filter(({ code }) => code === 'exposure'),
+    [],
+  );
+  assert.match(JSON.stringify(messages.at(-1)), /pve3 is still drained.*pve1[^"]* are waiting for security fixes/);
+});

@@ -109,6 +109,18 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
   ["a node's next kernel", () => ({ row: { ...installed, kind: 'node' }, reading: manual }), '1 row-only, 45 choice manual-restart'],
   ['a stop', until(30, { row: { isStopped: true } }), '1 row-only, 31 expected, 38 overdue none'],
   ['a stop that only runs see', until(30, { row: { isStopped: true }, isRefresh: false }), '1 row-only, 31 overdue none'],
+  [
+    'a guest that runs by day',
+    (day) => ({ row: { isStopped: true, runningSinceMs: (day - 0.9) * dayMs } }),
+    '1 expected, 10 overdue off-during-runs',
+  ],
+  ['a guest that has run once', () => ({ row: { isStopped: true, runningSinceMs: dayMs } }), '1 expected, 2 row-only'],
+  [
+    'a guest that rests for a weekend',
+    (day) => ({ row: { isStopped: true, runningSinceMs: ((day === 7 || day === 8 ? 6 : day) - 0.9) * dayMs } }),
+    '1 expected, 7 row-only, 9 expected, 10 overdue off-during-runs',
+  ],
+  ['a drain', () => ({ schedules: [every(7, { obstacle: 'drain' })] }), '1 expected, 10 overdue drain'],
   ['an exclusion', () => ({ row: { exclusion: 'excluded' } }), '1 row-only'],
   ['a failing refresh', () => ({ reading: { updates: [], readAtMs: dayMs }, isRefreshFailing: true }), '4 row-only, 8 overdue no-refresh'],
 ];

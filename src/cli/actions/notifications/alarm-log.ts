@@ -36,8 +36,8 @@ export interface AlarmLog {
   claimAlerts(observation: AlertObservation, clock: Clock): Promise<AlertChanges>;
   readAlerts(): Promise<readonly Alert[]>;
   claimExposures(occasion: ExposureOccasion, clock: Clock): ReturnType<typeof claimExposureReport>;
-  /** Returns the machines whose security fixes wait for the schedules that these alerts are about. */
-  claimWaitingMachines(alerts: readonly Alert[], clock: Clock): Promise<readonly string[]>;
+  /** Returns the machines whose security fixes wait for what these alerts are about, or for a drained node. */
+  claimWaitingMachines(topic: readonly Alert[] | 'drain', clock: Clock): Promise<readonly string[]>;
 }
 
 const alarmsSchema = z.array(z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }));
@@ -73,12 +73,14 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
   const withLock = <T>(clock: Clock, work: () => Promise<T>, fallback: T): Promise<T> =>
     withStoreLock({ store, clock }, 'alerts', work, () => fallback).catch(fallBackTo(fallback));
   const readConditions = (): Promise<MachineConditions> => readMachines(store).catch(fallBackTo({ problems: [], rolledBack: [] }));
-  const readOthers = async () => ({ ...(await readConditions()), alerts: await readAlerts() });
+  const readOthers = async () => ({ ...(await readConditions()), alerts: await readAlerts(), includesDrain: true });
   return {
     readAlerts: () => readAlerts().catch(fallBackTo([])),
     claimExposures: (occasion, clock) => withLock(clock, () => claimExposureReport(store, readOthers, occasion, clock.now()), undefined),
-    claimWaitingMachines: (alerts, clock) =>
-      withLock(clock, async () => claimExplainedExposures(store, { ...(await readConditions()), alerts }, clock.now()), []),
+    claimWaitingMachines: (topic, clock) => {
+      const reported = { alerts: topic === 'drain' ? [] : topic, includesDrain: topic === 'drain' };
+      return withLock(clock, async () => claimExplainedExposures(store, { ...(await readConditions()), ...reported }, clock.now()), []);
+    },
     add: (run, alarm) => add(run, alarm).catch(onError),
     read: (run) => read(run).catch(fallBackTo([])),
     readMachines: readConditions,

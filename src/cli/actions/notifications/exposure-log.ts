@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
 import { readInventory } from '../../../engine/inventory/inventory-file.ts';
 import { readJsonFile } from '../../../engine/state-files/json-file.ts';
-import { isExplainedByProblem, type ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
+import { isExplainedByOtherMachine, isExplainedByProblem, type ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
 import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import type { ExposureReport } from '../../../notifications/exposure-messages.ts';
 import { compareExposures, findNewGuests, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
@@ -21,18 +21,21 @@ const fileSchema = z.object({
 /** The hourly check reports only if the daily refresh has stayed away, because a fix usually becomes overdue at night. */
 const maxRefreshGapMs = 26 * 3_600_000;
 
-/** What the weekly reminder lists. */
+/** What other messages report. */
 export interface OtherProblems {
   readonly problems: readonly MachineProblem[];
   readonly alerts: readonly Alert[];
+  /** A drained node has a daily reminder instead of an alert. */
+  readonly includesDrain: boolean;
 }
 
 function isExplainedBySchedule({ cause }: ExposureVerdict, alerts: readonly Alert[]): boolean {
-  return (cause === 'paused-run' || cause === 'not-started') && alerts.some(({ source }) => source === 'start' || source === 'pause');
+  return ['paused-run', 'drain', 'not-started'].includes(cause) && alerts.some(({ source }) => source === 'start' || source === 'pause');
 }
 
-function isExplained(verdict: ExposureVerdict, { problems, alerts }: OtherProblems): boolean {
-  return isExplainedByProblem(verdict, problems) || isExplainedBySchedule(verdict, alerts);
+function isExplained(verdict: ExposureVerdict, { problems, alerts, includesDrain }: OtherProblems): boolean {
+  if (includesDrain && verdict.cause === 'drain') return true;
+  return isExplainedByProblem(verdict, problems) || isExplainedByOtherMachine(verdict, problems) || isExplainedBySchedule(verdict, alerts);
 }
 
 /** Losing this write only repeats a message. */

@@ -1,0 +1,29 @@
+/** Finds what a machine's fixes wait for outside that machine: an unfinished run, or another machine. */
+import { getLeadNode } from '../config/node-settings.ts';
+import { findReservation } from '../engine/paused-runs/reservations.ts';
+import type { ScheduleEnvironment } from '../engine/schedules/timer-state.ts';
+import { readLatestAndUnfinishedRuns } from '../engine/stored-runs/stored-runs.ts';
+import type { Judgement } from '../model/inventory/exposure-rule.ts';
+import type { InventoryRow } from '../model/inventory/inventory.ts';
+import type { Reservation } from '../model/run/reservation.ts';
+import type { StateStore } from '../ports/store.ts';
+
+/** Returns a function that finds the unfinished run which keeps other runs away from a machine. */
+export async function readReservationFinder(store: StateStore): Promise<(row: InventoryRow) => Reservation | undefined> {
+  const states = (await readLatestAndUnfinishedRuns(store)).flatMap((stored) => (stored.readable ? [stored.state] : []));
+  const reservations = states.flatMap((state) => findReservation(state) ?? []);
+  // Only a plan knows which machines wait because of their storage or their vote.
+  const skipped = states.flatMap(({ plan }) => plan?.skippedMachines ?? []).filter(({ isReserved }) => isReserved === true);
+  return (row) =>
+    reservations.find((reservation) => isRowReserved(row, reservation)) ??
+    reservations.find(({ hasNodeWork }) => hasNodeWork && skipped.some(({ subject }) => subject === row.title));
+}
+
+function isRowReserved({ kind, title, node = '', vmid = 0 }: InventoryRow, { hasNodeWork, nodes, vmids, machines }: Reservation): boolean {
+  return kind === 'node' ? hasNodeWork : nodes.includes(node) || vmids.includes(vmid) || machines.includes(title);
+}
+
+/** A fix that has failed elsewhere needs no such link, because the run opens a problem for each machine that waits for it. */
+export function findAwaitedMachine({ exposure, cause }: Judgement, config: ScheduleEnvironment['config']): string | undefined {
+  return cause === 'withheld' && exposure.kind === 'withheld' && exposure.cause === 'lead-node' ? getLeadNode(config) : undefined;
+}
