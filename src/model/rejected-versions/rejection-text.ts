@@ -49,7 +49,8 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
   },
   'broken-repository': {
     label: 'from a broken repository',
-    describeRemedy: () => rich`repair or remove that repository; to see the error, on the machine: ${cmd`apt-get update`}`,
+    describeRemedy: () =>
+      rich`if this lasts, repair or remove that repository, but keep those of the distribution; to see the error, on the machine: ${cmd`apt-get update`}`,
   },
 };
 
