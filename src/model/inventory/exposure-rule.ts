@@ -20,7 +20,7 @@ const graceAfterRunMs = 3 * dayMs;
 /** It is an hour short of a week, because the daily refresh starts at a random minute. */
 export const graceWithoutRunMs = 167 * 3_600_000;
 /** A node's next kernel brings a reboot anyway, so a fix may wait this long for one. */
-const kernelIntervalMs = 30 * dayMs;
+export const kernelIntervalMs = 30 * dayMs;
 /** A guest that was started this recently is in use, although the daily refresh finds it stopped. */
 const dailyUseMs = dayMs;
 /** The fixes of a guest that is started on working days keep their age over a long weekend. */

@@ -5,6 +5,7 @@ import type { TimerOutlook } from '../schedules/timer-outlook.ts';
 import { listExposures, type Exposure } from './exposure.ts';
 import { isUnscheduled, type InventoryRow } from './inventory.ts';
 import { isOnlyUntracked, isWatched, updateStatusLabels, type AssessedRow } from './status.ts';
+import { kernelIntervalMs } from './exposure-rule.ts';
 
 /** Most urgent first. `routine` is pending work that needs no person, and `unchecked` a machine whose updates proxroll does not read. */
 export const attentionLevels = ['broken', 'attention', 'unknown', 'routine', 'ok', 'unchecked'] as const;
@@ -82,7 +83,7 @@ export function summarizeMachine(assessed: AssessedRow, timer: TimerOutlook | un
   const exposures = listExposures(assessed.row, nowMs);
   const [oldest] = exposures;
   return {
-    ...decideLevel(assessed, exposures, timer),
+    ...decideLevel(assessed, exposures, timer, nowMs),
     label: listStatusLabels(assessed)[0],
     coverage: getCoverage(assessed.row),
     ...omitUndefined({ exposure: oldest && { kind: oldest.kind, sinceMs: oldest.sinceMs } }),
@@ -103,13 +104,14 @@ function decideLevel(
   assessed: AssessedRow,
   exposures: readonly Exposure[],
   timer: TimerOutlook | undefined,
+  nowMs: number,
 ): Pick<MachineSummary, 'level' | 'reason'> {
   const { row, status, whyUnknown, isCommandOnly } = assessed;
   const problems = assessed.problems?.filter(isWatched) ?? [];
   if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return { level: 'broken' };
   if (problems.length > 0) return { level: 'attention' };
   if (isLeftAlone(row) || isOnlyUntracked(assessed)) return { level: 'unchecked' };
-  const work = describeManualWork(assessed, exposures);
+  const work = describeManualWork(assessed, exposures, nowMs);
   if (work !== undefined) return { level: 'attention', reason: work };
   if (whyUnknown !== undefined && isCommandOnly !== true) return { level: 'unknown' };
   if (status === 'up-to-date' && exposures.length === 0) return { level: 'ok' };
@@ -120,6 +122,7 @@ function decideLevel(
 function describeManualWork(
   { row, needsRestart, kernelPin, isOutOfSupport }: AssessedRow,
   exposures: readonly Exposure[],
+  nowMs: number,
 ): string | undefined {
   if (isOutOfSupport) return 'it needs a newer release';
   if (row.worsening !== undefined) return 'it may have got worse';
@@ -128,7 +131,9 @@ function describeManualWork(
   if (row.reading?.rejectedVersions !== undefined) return 'it uses a rejected version';
   if (exposures.some(outlastsRuns)) return 'a security fix is held back';
   // A node gets its restart with the next kernel, and with apk the old code is not known to lack a fix.
-  if (row.kind === 'node' || row.reading?.marksNoFixes === true) return undefined;
+  const awaitsKernel =
+    row.kind === 'node' && !exposures.some(({ kind, sinceMs }) => kind === 'needs-restart' && nowMs - sinceMs > kernelIntervalMs);
+  if (awaitsKernel || row.reading?.marksNoFixes === true) return undefined;
   return needsRestart === true && row.reading?.manualRestartAdvice !== undefined ? 'no run restarts it' : undefined;
 }
 
