@@ -37,7 +37,7 @@ const fix = object<TimedFix>({
   firstSeenAtMs: [number, 'When proxroll first saw it.'],
   inUseAtMs: [optional(number), 'When proxroll first found it in use. It is missing if the fix was open at the end of the period.'],
   days: [number, 'The days until then, or until the end of the period, to one decimal place.'],
-  mayBeOlder: [flag, "True if the fix was already there when the machine's record began."],
+  mayBeOlder: [flag, "True if the fix was already there when the machine's record began or resumed."],
 });
 
 const machine = object<MachinePeriod>({
@@ -52,6 +52,11 @@ const machine = object<MachinePeriod>({
     optional(object<NonNullable<MachinePeriod['fixesKnown']>>(periodFields)),
     'The part of the period for which `fixes` is complete. It is missing if there is none.',
   ],
+  unread: [
+    optional(list(object<NonNullable<MachinePeriod['fixesKnown']>>(periodFields))),
+    'The times within it in which the machine was not read.',
+  ],
+  supportEndedOn: [optional(text), 'The date after which its present release got no more fixes.'],
 });
 
 const gap = object<HistoryGap>({

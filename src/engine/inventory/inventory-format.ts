@@ -70,6 +70,7 @@ const fixHistorySchema = z.object({
   open: datedFixes({ isInstalled: z.literal(true).exactOptional(), originalDateMs: timeMs.exactOptional() }),
   used: datedFixes({ inUseAtMs: timeMs }),
   undated: indexes.exactOptional(),
+  gaps: z.array(z.object({ sinceMs: timeMs, untilMs: timeMs })).exactOptional(),
 });
 
 const rowSchema = z.object({
@@ -190,7 +191,7 @@ function encodeInventory({ refreshedAtMs, rows, ...rest }: Inventory): object {
   return { version: 2, refreshedAtMs, ...rest, ...tables, rows: encodedRows };
 }
 
-function encodeFixHistory({ sinceMs, open, used, undated }: FixHistory, table: Table): object {
+function encodeFixHistory({ open, used, undated, ...times }: FixHistory, table: Table): object {
   const encode = (fixes: readonly SeenFix[]) => {
     const groups: [dates: object, positions: number[]][] = [];
     for (const { name, version, ...dates } of fixes) {
@@ -199,7 +200,7 @@ function encodeFixHistory({ sinceMs, open, used, undated }: FixHistory, table: T
     }
     return groups;
   };
-  return { sinceMs, open: encode(open), used: encode(used), undated: undated?.map((fix) => table.add(fix)) };
+  return { ...times, open: encode(open), used: encode(used), undated: undated?.map((fix) => table.add(fix)) };
 }
 
 class Table {
@@ -245,11 +246,11 @@ function getEntry<T>(table: readonly T[], position: number): T {
   return entry;
 }
 
-function resolveFixHistory({ sinceMs, open, used, undated }: z.infer<typeof fixHistorySchema>, table: readonly FixVersion[]): FixHistory {
+function resolveFixHistory({ open, used, undated, ...times }: z.infer<typeof fixHistorySchema>, table: readonly FixVersion[]): FixHistory {
   const resolve = <Dates>(groups: readonly (readonly [Dates, readonly number[]])[]) =>
     groups.flatMap(([dates, positions]) => positions.map((position) => ({ ...getEntry(table, position), ...dates })));
   return {
-    sinceMs,
+    ...times,
     open: resolve(open),
     used: resolve(used),
     ...(undated && { undated: undated.map((position) => getEntry(table, position)) }),

@@ -53,11 +53,16 @@ export function advanceFixHistory(
     else if (state === 'in-use')
       used.push({ name: fix.name, version: fix.version, firstSeenAtMs: fix.firstSeenAtMs, inUseAtMs: observation.reading.readAtMs });
   }
-  return limitFixHistory({ ...history, open, used }, maxFixesPerList);
+  return limitFixHistory({ ...history, open, used, gaps: [...(history.gaps ?? []), ...findGap(previous, observation)] }, maxFixesPerList);
+}
+
+function findGap(previous: InventoryRow | undefined, { reading: { readAtMs: untilMs } }: FixObservation): NonNullable<FixHistory['gaps']> {
+  const sinceMs = previous?.reading?.readAtMs ?? untilMs;
+  return untilMs - sinceMs > maxInventoryAgeMs ? [{ sinceMs, untilMs }] : [];
 }
 
 /** Keeps the oldest open fixes and the latest used ones. Their age counts from the latest, so that a wrong clock alone deletes nothing. */
-export function limitFixHistory({ sinceMs, open, used, undated = [] }: FixHistory, length: number): FixHistory {
+export function limitFixHistory({ sinceMs, open, used, undated = [], gaps = [] }: FixHistory, length: number): FixHistory {
   const cutoffMs = (used.at(-1)?.inUseAtMs ?? 0) - usedFixRetentionMs;
   const isKept = ({ inUseAtMs }: UsedFix, index: number): boolean => inUseAtMs >= cutoffMs && index >= used.length - length;
   const dropped = used.filter((fix, index) => !isKept(fix, index));
@@ -67,6 +72,7 @@ export function limitFixHistory({ sinceMs, open, used, undated = [] }: FixHistor
     open: [...open].sort((a, b) => a.firstSeenAtMs - b.firstSeenAtMs).slice(0, length),
     used: used.filter(isKept),
     ...(older.length === 0 ? {} : { undated: older }),
+    ...(gaps.length === 0 ? {} : { gaps: gaps.slice(-usedFixRetentionMs / maxInventoryAgeMs) }),
   };
 }
 

@@ -93,6 +93,8 @@ export interface FixHistory {
   readonly used: readonly UsedFix[];
   /** Of each package, the newest fix that came into use before `sinceMs`. It keeps that fix from being taken for a new one. */
   readonly undated?: readonly FixVersion[];
+  /** The times of several days in which the machine was not read, oldest first. */
+  readonly gaps?: readonly { readonly sinceMs: number; readonly untilMs: number }[];
 }
 
 export interface FixVersion {

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { applyRollbacks, getMachineKey, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
 import { getCoverage, type Coverage } from '../../model/inventory/machine-summary.ts';
+import { hasSupportEnded } from '../../model/inventory/status.ts';
 
 export interface PeriodReport {
   readonly sinceMs: number;
@@ -31,13 +32,17 @@ export interface MachinePeriod {
   readonly fixes: readonly TimedFix[];
   /** The part of the period for which `fixes` is complete. It is missing if there is none. */
   readonly fixesKnown?: { readonly sinceMs: number; readonly untilMs: number };
+  /** The times within that part in which the machine was not read. */
+  readonly unread?: readonly Period[];
+  /** It is set if the machine's present release lost its support before the end of the period. */
+  readonly supportEndedOn?: string;
 }
 
 export interface TimedFix extends SeenFix {
   /** It is missing if the fix was still open at the end of the period. */
   readonly inUseAtMs?: number;
   readonly days: number;
-  /** True if the fix was already there when the machine's record began. */
+  /** True if the fix was already there when the machine's record began or resumed. */
   readonly mayBeOlder?: true;
 }
 
@@ -63,7 +68,9 @@ export function buildPeriodReport(history: StoredHistory, since: number | undefi
     rows,
     updates.filter(({ atMs }) => atMs >= period.sinceMs),
   ).map(({ row, ...group }): MachinePeriod =>
-    row === undefined ? { ...group, fixes: [] } : { ...group, coverage: getCoverage(row), ...timeFixes(row, period) },
+    row === undefined
+      ? { ...group, fixes: [] }
+      : { ...group, coverage: getCoverage(row), ...timeFixes(row, period), ...findBlindSpots(row, period) },
   );
   return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines };
 }
@@ -107,6 +114,18 @@ function listGaps(
   return gaps;
 }
 
+function findBlindSpots(
+  { fixHistory, release }: InventoryRow,
+  { sinceMs, untilMs }: Period,
+): Pick<MachinePeriod, 'unread' | 'supportEndedOn'> {
+  const unread = fixHistory?.gaps?.filter((gap) => gap.sinceMs < untilMs && gap.untilMs > sinceMs) ?? [];
+  const endsOn = release?.supportEndsOn;
+  return omitUndefined({
+    unread: unread.length === 0 ? undefined : unread,
+    supportEndedOn: endsOn !== undefined && hasSupportEnded(endsOn, untilMs) ? endsOn : undefined,
+  });
+}
+
 function timeFixes(row: InventoryRow, { sinceMs, untilMs }: Period): Pick<MachinePeriod, 'fixes' | 'fixesKnown'> {
   const { fixHistory, reading, unreadableSinceMs = Infinity } = row;
   if (fixHistory === undefined) return { fixes: [] };
@@ -114,7 +133,10 @@ function timeFixes(row: InventoryRow, { sinceMs, untilMs }: Period): Pick<Machin
   const fixes = all.flatMap(({ name, version, firstSeenAtMs, inUseAtMs = Infinity }): readonly TimedFix[] => {
     if (firstSeenAtMs > untilMs || inUseAtMs < sinceMs) return [];
     const days = Math.round((10 * Math.max(0, Math.min(inUseAtMs, untilMs) - firstSeenAtMs)) / 86_400_000) / 10;
-    const mayBeOlder = firstSeenAtMs <= fixHistory.sinceMs ? (true as const) : undefined;
+    const mayBeOlder =
+      firstSeenAtMs <= fixHistory.sinceMs || fixHistory.gaps?.some((gap) => gap.untilMs === firstSeenAtMs) === true
+        ? (true as const)
+        : undefined;
     return [
       { name, version, firstSeenAtMs, days, ...omitUndefined({ inUseAtMs: inUseAtMs > untilMs ? undefined : inUseAtMs, mayBeOlder }) },
     ];

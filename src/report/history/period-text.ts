@@ -39,7 +39,7 @@ function markDeletedNamesake(own: MachinePeriod, index: number, all: readonly Ma
 }
 
 function summarizeMachine(
-  { machine, coverage = 'patched', updates, fixes, fixesKnown }: MachinePeriod,
+  { machine, coverage = 'patched', updates, fixes, fixesKnown, supportEndedOn }: MachinePeriod,
   { untilMs }: PeriodReport,
 ): readonly string[] {
   const installed = updates.flatMap((update) => update.installed).length;
@@ -51,7 +51,7 @@ function summarizeMachine(
     machine,
     coverage !== 'patched' && installed + rolledBack === 0 ? coverageLabels[coverage] : count,
     ...summarizeFixes(used, fixesKnown !== undefined),
-    ...summarizeFixes(open, fixesKnown !== undefined && untilMs - fixesKnown.untilMs <= maxInventoryAgeMs),
+    ...summarizeFixes(open, supportEndedOn === undefined && fixesKnown !== undefined && untilMs - fixesKnown.untilMs <= maxInventoryAgeMs),
   ];
 }
 
@@ -84,8 +84,10 @@ function describeGap({ kind, untilMs = 0, run }: HistoryGap): string {
 /** Machines with the same gap share a sentence. */
 function describeFixGaps({ machines, sinceMs, untilMs }: PeriodReport): readonly string[] {
   const groups = new Map<string, readonly string[]>();
-  for (const { machine, fixesKnown } of machines) {
+  for (const { machine, fixesKnown, unread = [], supportEndedOn } of machines) {
     const add = (when: string): void => void groups.set(when, [...(groups.get(when) ?? []), machine]);
+    for (const gap of unread) add(`between ${formatDate(gap.sinceMs)} and ${formatDate(gap.untilMs)}`);
+    if (supportEndedOn !== undefined) add(`after the end of support on ${supportEndedOn}`);
     if (fixesKnown === undefined) add('in this period');
     if (fixesKnown !== undefined && fixesKnown.sinceMs > sinceMs) add(`before ${formatDate(fixesKnown.sinceMs)}`);
     if (fixesKnown !== undefined && untilMs - fixesKnown.untilMs > maxInventoryAgeMs) add(`after ${formatDate(fixesKnown.untilMs)}`);

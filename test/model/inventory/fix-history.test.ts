@@ -73,3 +73,7 @@ test('a running machine is exposed once it has been unreadable for two days', ()
   assert.deepEqual(findExposure(row, 4 * dayMs), { kind: 'unreadable', why: 'down', sinceMs: 86_400_000 });
   assert.equal(findExposure({ ...row, isStopped: true }, 4 * dayMs), undefined);
 });
+
+test('the time in which a machine was not read stays on record', () => {
+  assert.deepEqual(follow([0, '1'], [1, '1'], [10, '1', '2'], [11, '2']).fixHistory?.gaps, [{ sinceMs: 86_400_000, untilMs: 864_000_000 }]);
+});

@@ -75,6 +75,17 @@ test('says where the stored history is too short', () => {
   assert.match(format(10, 25, { inventory: unknownValue('damaged') }), /pve2 2 unknown unknown .*Machines may be missing/);
 });
 
+test('a machine that was unreadable or has no support does not look clean', () => {
+  const used = [{ ...seen('openssl', 19), inUseAtMs: day(22) }];
+  const row = {
+    ...node,
+    release: { name: 'Debian 11', supportEndsOn: '2026-08-31' },
+    fixHistory: { sinceMs: day(2), open: [], used, gaps: [{ sinceMs: day(5), untilMs: day(19) }] },
+  };
+  const text = format(10, 25, { inventory: knownValue({ refreshedAtMs: day(30), rows: [row], history: [] }) });
+  assert.match(text, /pve2 2 1 ≥ 3 days unknown .*between 2026-11-05 and 2026-11-19 are not on record.*end of support on 2026-08-31/);
+});
+
 test("a node's rollback takes back only its own kernel or version, and only from earlier runs", () => {
   const [patch = assert.fail()] = listRecordedUpdates(run);
   const update = { ...patch.update, installed: [] };
