@@ -48,6 +48,7 @@ export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   readonly isConsequence?: true;
   /** If this alert has ended, the label of the most serious problem that its machine still has. */
   readonly remaining?: string;
+  readonly remainingProblem?: MachineProblem;
 };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 
@@ -94,7 +95,9 @@ export function compareAlerts(
   const waitMs = reminder === 'unreviewed' && lasting.some(({ source }) => source === 'machine') ? reviewWaitMs : 0;
   const lastMs = lasting.some((alert) => known.has(getAlertId(alert))) ? (before.remindedAtMs ?? nowMs) : nowMs;
   // A reminder far in the future comes from a wrong clock, and must not suppress the next one.
-  const isDue = reminder !== undefined && Math.abs(nowMs - lastMs) >= reminderIntervalMs + waitMs;
+  const isWeekOld = (atMs: number): boolean => Math.abs(nowMs - atMs) >= reminderIntervalMs + waitMs;
+  // The problem that began this week may have ended, and left only younger ones.
+  const isDue = reminder !== undefined && isWeekOld(lastMs) && lasting.some(({ sinceMs }) => isWeekOld(sinceMs));
   // A problem that has only turned into another one is not resolved.
   const isReplaced = ({ source, subject }: Alert): boolean =>
     (source === 'machine' ? begun : current).some((other) => other.source === source && other.subject === subject);
@@ -105,7 +108,10 @@ export function compareAlerts(
     begun: begun.filter(({ isConsequence }) => isConsequence !== true),
     ended: unseen
       .filter((alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject))
-      .map((alert) => ({ ...alert, ...omitUndefined({ remaining: findRemaining(alert)?.label }) })),
+      .map((alert) => ({
+        ...alert,
+        ...omitUndefined({ remaining: findRemaining(alert)?.label, remainingProblem: findRemaining(alert)?.problem }),
+      })),
     unwatched: [...seen].flatMap(([id, alert]) => (isWatched(alert) || known.get(id)?.isUnwatched === true ? [] : alert)),
     reminders: isDue ? lasting : [],
     state: lasting.length === 0 ? { alerts } : { alerts, remindedAtMs: isDue ? nowMs : lastMs },

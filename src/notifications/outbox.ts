@@ -50,8 +50,13 @@ export function isUnclaimed({ claimedAtMs }: OutboxEntry, nowMs: number): boolea
 }
 
 export function markAsDelayed(message: NotificationMessage): NotificationMessage {
-  const note = `This message of ${formatDateTime(message.atMs)} could not be delivered earlier, and may be out of date.`;
+  const time = formatDateTime(message.atMs);
+  const note = `This message of ${time} could not be delivered earlier, and may be out of date.`;
   const [first, ...rest] = sortParagraphs(message.plain ?? []);
-  const lead = first && { ...first, headline: `${first.headline} (delayed message)`, details: [...(first.details ?? []), note] };
+  const lead = first && {
+    ...first,
+    headline: `${first.headline} (delayed message of ${time.slice(0, 10)})`,
+    fullHeadline: `This was written on ${time} and could not be delivered then. "proxroll status" shows how things are now. At that time: ${first.fullHeadline ?? first.headline}`,
+  };
   return { ...message, text: message.text === '' ? note : rich`${note} ${message.text}`, ...(lead && { plain: [lead, ...rest] }) };
 }

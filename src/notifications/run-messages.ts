@@ -219,7 +219,7 @@ function toBlockerFacts({ subject, headline, evidence, advice }: Finding): reado
 export function buildMissedStartNotification(
   origin: Pick<NotificationMessage, 'cluster' | 'host'>,
   atMs: number,
-  { schedule, dueAtMs, finding }: MissedStart,
+  { schedule, dueAtMs, finding, isOutage }: MissedStart,
 ): NotificationMessage {
   return {
     ...origin,
@@ -231,7 +231,12 @@ export function buildMissedStartNotification(
     text: `Schedule ${schedule} was due on ${formatDateTime(dueAtMs)}.`,
     code: finding.check,
     plain: [
-      buildParagraph('important', `Nothing was patched: ${finding.headline}`, [`it was due on ${formatDateTime(dueAtMs)}`], finding.advice),
+      buildParagraph(
+        'important',
+        `Patching did not start on ${formatDateTime(dueAtMs)}`,
+        [finding.headline, isOutage === true ? 'that is over: proxroll runs again, and its configuration is valid' : ''],
+        finding.advice,
+      ),
     ],
     facts: toNotificationFacts(['next', finding.advice]),
   };

@@ -41,7 +41,7 @@ import { capitalize } from '../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './plain/sentences.ts';
 import { describeBlockers } from './plain/pause.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
-import { isSkipExpected } from '../engine/outcome/unpatched-machines.ts';
+import { describeObstacles } from './plain/obstacles.ts';
 import { getShortName } from '../report/status/problem-text.ts';
 import { formatList } from '../model/text/format.ts';
 
@@ -96,11 +96,10 @@ export function buildUpcomingRunNotification(
       nodePlans.some(({ node, rebootReasons }) => node === subject && rebootReasons.length > 0),
   );
   const risks = [...missingDrivers, ...findings.filter((finding) => finding.check === restartRiskCheck && !isBlockingFinding(finding))];
-  const leftOut = limits.map(({ headline, advice }): NoticeLine => [
-    'left out',
-    rich`${headline}; ${advice}`,
-    buildParagraph('important', capitalize(headline), [], advice),
-  ]);
+  const leftOut = limits.map(({ headline, advice }): NoticeLine => ['left out', rich`${headline}; ${advice}`]);
+  const obstacles = describeObstacles(plan, limits, when);
+  const concerns = [obstacles, risks, kernels, listSuspectFacts(plan), listApprovalFacts(plan)];
+  const start = `it starts by itself${concerns.every(({ length }) => length === 0) ? ', so you need to do nothing' : ''}`;
   const buildContent = (lead: readonly Paragraph[], before: readonly NoticeLine[], after: readonly NoticeLine[] = []) =>
     toContent(lead, [
       ...before,
@@ -120,12 +119,19 @@ export function buildUpcomingRunNotification(
       skip,
     ]);
   const announce = (note: string): readonly Paragraph[] => [
-    buildParagraph('important', `${counts} will be patched on ${when}`, [note], rich`it starts by itself; to skip it, run: ${skip[1]}`),
+    ...obstacles,
+    buildParagraph(
+      'important',
+      obstacles.length === 0 ? `${counts} will be patched on ${when}` : `The rest of the run goes ahead, on ${counts}`,
+      [note],
+      rich`${start}; to skip it, run: ${skip[1]}`,
+    ),
   ];
   const askForApproval = (reason: string, command: RichText): readonly Paragraph[] => [
     buildParagraph('important', `Patching on ${when} needs your approval`, [reason], rich`to approve it, run: ${command}`),
+    ...obstacles,
   ];
-  const order = describeOrder(plan);
+  const order = describeOrder(plan, earlier);
   if (isEmptyPlan(plan) && isLimitedByApproval(plan))
     return {
       ...base,
@@ -145,7 +151,7 @@ export function buildUpcomingRunNotification(
       outcome: `nothing can be done on ${when}: ${limits[0].headline}`,
       text: '',
       code: limits[0].check,
-      ...toContent([buildParagraph('important', `Nothing can be patched on ${when}`)], leftOut),
+      ...toContent([buildParagraph('important', `Nothing can be patched on ${when}`), ...obstacles], leftOut),
     };
   if (isEmptyPlan(plan))
     return {
@@ -177,6 +183,7 @@ export function buildUpcomingRunNotification(
         [
           ...describeBlockers(`Patching will not start on ${when}`, findings.filter(isBlockingFinding), plan.schedule?.name),
           buildParagraph('important', 'If that is fixed in time, the run goes ahead'),
+          ...obstacles,
         ],
         [['blocked by', advice], order],
       ),
@@ -250,15 +257,16 @@ function losesSecurityUpdate(plan: Plan): boolean {
   return listUpdatesLeftByApproval(plan).flatMap(listUnavailableUpdates).some(isSecurityUpdate);
 }
 
-function describeOrder({ nodePlans, machines = [], skippedMachines }: Plan): NoticeLine {
+function describeOrder(plan: Plan, earlierRuns: readonly RunState[]): NoticeLine {
+  const { nodePlans, machines = [], skippedMachines } = plan;
   const skipped = skippedMachines.flatMap((skipped) => (isSkippedAsUpToDate(skipped) ? [] : [skipped.subject]));
-  const hindered = skippedMachines.flatMap((skip) => (isSkippedAsUpToDate(skip) || isSkipExpected(skip) ? [] : skip.subject));
   const order = [...nodePlans, ...machines].map(({ node }) => node);
+  const interrupted = estimateGuestDowntimes(plan, earlierRuns).map(({ title }) => title);
+  const isListed = interrupted.length === order.length && order.every((title) => interrupted.includes(title));
   return [
     `${chooseNodeOrMachineLabel([...nodePlans, ...machines])}s`,
     `${formatTruncatedList(order)}${skipped.length === 0 ? '' : `; not planned: ${formatTruncatedList(skipped)}`}`,
-    ...describeMachines('minor', order, 'is part of this run', 'are part of this run'),
-    ...describeMachines('important', hindered, 'cannot be patched, and the plan says why'),
+    ...describeMachines('minor', isListed ? [] : order, 'is part of this run', 'are part of this run'),
   ];
 }
 
@@ -344,12 +352,12 @@ function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
     ...describe('other ZFS snapshots may prevent a rollback', 'may get no rollback, because of other ZFS snapshots', isRollbackUncertain),
     ...describe(
       'data server, so no automatic rollback',
-      'will get no automatic rollback, to protect the data of others',
+      'will not be rolled back automatically if the update fails, because that would lose what other machines have stored there meanwhile',
       (turn) => findPlannedDataServer(turn) !== undefined,
     ),
     ...describe(
       'no rollback after database writes',
-      'will get no rollback after database writes',
+      'will be rolled back after a failed update only if no database there has new data, which would be lost',
       (turn) => findReasonForNoSave(turn) !== undefined,
     ),
     ...describe('snapshot not kept afterwards', 'will keep no snapshot afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),

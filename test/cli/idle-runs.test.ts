@@ -55,7 +55,7 @@ test('reports a lasting fault once a week, and a new, ended or returning one at 
   rename(111, 'docs');
   assert.match((await runNight()).join(), /^docs was not patched$/);
   rename(111, 'wiki');
-  assert.deepEqual(await runNight(), ['docs is no longer kept from being patched']);
+  assert.deepEqual(await runNight(), ['docs is no longer being skipped']);
   rename(111, 'docs');
   assert.equal((await runNight()).length, 1);
 });

@@ -84,7 +84,7 @@ test('an error arrives once mail works again, and has its commands on their own 
   assert.equal(mails.length, 1);
   await refresh(9);
   assert.deepEqual(listSubjects(), [
-    'apps has an update that did not succeed (delayed message)',
+    'apps has an update that did not succeed (delayed message of 2026-03-02)',
     'apps has an update that did not succeed (reminder after 7 days)',
   ]);
   for (const { text, html } of mails) {
@@ -189,7 +189,7 @@ test('a tag that loses its last guest is an open problem of its schedule, unlike
   for (const day of [3, 4, 5]) await passNight(day);
   Object.assign(program.world.guest(111), { tags: ['web'] }).applyPendingConfig();
   await passNight(6);
-  assert.deepEqual(listSubjects(), ['target tag:web was not patched', 'target tag:web is no longer kept from being patched']);
+  assert.deepEqual(listSubjects(), ['target tag:web was not patched', 'target tag:web is no longer being skipped']);
 });
 
 test('a failing package script is one error', async () => {

@@ -45,6 +45,24 @@ test('names a canary that is restarted although it migrates live', () => {
   assert.match(text, /^guests down: vm 101 \(db\) briefly$/m);
 });
 
+test('leads with an obstacle and its reason, once for each machine', () => {
+  const limit = {
+    check: 'skipped-work',
+    severity: 'warning',
+    subject: 'pve3',
+    headline: 'its disk is full',
+    evidence: '',
+    advice: 'free some space',
+  } as const;
+  const listLeads = (findings: readonly Finding[]) =>
+    message([], findings)
+      .plain?.slice(0, 2)
+      .map(({ headline, details = [] }) => [headline.replace(/ on \w+ \d\d:\d\d/, ''), ...details]);
+  const rest = ['The rest of the run goes ahead, on 1 node and 1 guest'];
+  assert.deepEqual(listLeads([]), [['pve3 cannot be patched', 'Held by /etc/proxroll/hold.'], rest]);
+  assert.deepEqual(listLeads([limit]), [['pve3 cannot be patched', 'Its disk is full.'], rest]);
+});
+
 test('lists machines in order and names the excluded ones', () => {
   assert.match(reported([]), /^machines: pve2, ct 200 \(web\); not planned: pve3$/m);
 });

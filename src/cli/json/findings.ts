@@ -125,6 +125,7 @@ export const warnings = list(
     isRestartDue: [flag, 'True if the warning is about an update that waits for a restart.'],
     isDoubt: [flag, 'True if the verification found the machine neither healthy nor broken.'],
     faultyPool: [optional(text), 'The full or unhealthy storage that is the reason for that, as `NODE/STORAGE`.'],
+    isPlanChange: [flag, 'True if the run went on with other updates than it had planned, which needs no action.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isAgentGivenUp: internalField,
     isStartedByReboot: internalField,

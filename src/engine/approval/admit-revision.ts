@@ -47,7 +47,13 @@ async function enforceRevision(
   if (verdict.kind === 'pause') throw createWideningPause(verdict.widenings, verdict.id);
   if (verdict.widenings.length === 0 && computePlanDigest(revised) === computePlanDigest(admitted)) return;
   for (const { subject, what } of verdict.widenings.filter(isAboutPackages))
-    await context.record({ type: 'warned', subject, headline: `the available updates differ from the plan; ${what}`, advice: '' });
+    await context.record({
+      type: 'warned',
+      subject,
+      headline: `the available updates differ from the plan; ${what}`,
+      advice: '',
+      isPlanChange: true,
+    });
   const added = verdict.widenings.filter((widening) => !isAboutPackages(widening)).map(formatWidening);
   await context.record({ type: 'plan.revised', plan: revised, added });
 }

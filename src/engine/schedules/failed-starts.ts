@@ -33,7 +33,8 @@ export async function readFailedStarts(store: StateStore, config: Config): Promi
     for (const [, seconds, log = ''] of lines) {
       const atMs = Number(seconds) * 1000;
       const [dueAtMs] = listStartsMs(times, config.time_zone, getFreshSinceMs(atMs, 0), atMs);
-      if (dueAtMs !== undefined) return describeMissedStart({ name, dueAtMs }, `the service failed (${toSingleLine(log, 300)})`, config);
+      if (dueAtMs !== undefined)
+        return { ...describeMissedStart({ name, dueAtMs }, `the service failed (${toSingleLine(log, 300)})`, config), isOutage: true };
     }
     return [];
   });
@@ -73,7 +74,7 @@ export async function listLostStarts(
     const cause = wasTimerOn ? 'proxroll.timer did not start the service' : 'this node or proxroll.timer was off';
     lost.push({
       ...describeMissedStart(start, cause, config),
-      ...(wasTimerOn ? {} : { isBadTime: true }),
+      ...(wasTimerOn ? {} : { isBadTime: true, isOutage: true }),
       ...(timer.hasOtherTimes ? { isFinal: true } : {}),
     });
   }

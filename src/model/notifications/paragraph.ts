@@ -24,7 +24,7 @@ export const paragraphSchema = statementSchema.extend({
   level: z.enum(paragraphLevels),
   /** The titles of the machines that it is about. */
   machines: z.array(z.string()).readonly().optional(),
-  /** If the headline only counts some of its machines, this one names them all, for the body of a mail. */
+  /** It replaces the headline in the body of a mail, for example to name all the machines that the headline only counts. */
   fullHeadline: z.string().optional(),
   /** What a mail says about single machines of a group. */
   members: z.array(statementSchema).readonly().optional(),

@@ -321,6 +321,8 @@ export type RunEvent =
       readonly isRemainingWork?: true;
       /** True if the machine got a rejected version during its upgrade, so that its turn ends as failed. */
       readonly isRejectedInstall?: true;
+      /** True if the warning only says that the run goes on with other updates than it had planned. */
+      readonly isPlanChange?: true;
       /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
       readonly isDoubt?: true;
       /** The storage, as `NODE/STORAGE`, whose fault is the reason for that doubt. */

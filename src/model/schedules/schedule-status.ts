@@ -73,6 +73,8 @@ export interface MissedStart {
   readonly schedule: string;
   readonly dueAtMs: number;
   readonly finding: Finding;
+  /** True if the service could not run. Only the service sends the message about it, so the cause is over by then. */
+  readonly isOutage?: true;
   /** True if another time would have avoided the cause. */
   readonly isBadTime?: true;
   /** True if that holds, and the start before it was missed too. */

@@ -8,7 +8,7 @@ import { getShortName } from '../../report/status/problem-text.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
 import { groupStatements, type MachineStatement } from './problems.ts';
-import { capitalize } from '../../model/text/sentences.ts';
+import { capitalize, punctuate } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeNodeLimit } from '../../model/run/node-limit.ts';
 
@@ -57,21 +57,35 @@ export function describeWarnings(state: RunState, explained: readonly string[] =
   );
   return groupBy(warnings.reverse(), ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap(
     (group) => {
-      const [{ subject, headline, advice }] = group;
+      const [{ subject, headline, advice, isPlanChange }] = group;
       const machines = group.map((warning) => warning.subject);
       const isRolledBack = wasRolledBack(subject, state);
       // After an automatic rollback, the guest's problem has the better advice.
       const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
-      const paragraph = { ...buildParagraph(isRolledBack ? 'minor' : 'important', '', [headline], steps), machines };
-      if (group.length > 1)
-        return describeMachines(paragraph.level, machines, 'has a warning', 'have a warning').map((lead) => ({ ...paragraph, ...lead }));
-      return { ...buildParagraph(paragraph.level, nameSubject(subject, headline), [], steps), machines };
+      const level = isRolledBack ? 'minor' : 'important';
+      const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
+        describeMachines(level, machines, one, many).map((lead) => ({ ...buildParagraph(level, '', details, steps), ...lead, machines }));
+      if (isPlanChange === true)
+        return describe('had other updates than planned', 'had other updates than planned', [
+          headline,
+          'you need to do nothing about this',
+        ]);
+      if (new Set(machines).size > 1) {
+        const predicate = `each have this warning: ${punctuate(isPredicate(headline) ? `it ${headline}` : headline)}`;
+        return describe(predicate, predicate, []);
+      }
+      return { ...buildParagraph(level, nameSubject(subject, headline), [], steps), machines };
     },
   );
 }
 
-/** Some causes name their machine, and others say "it". */
+function isPredicate(clause: string): boolean {
+  return /^(did|got|has|is|may|remains|was) /.test(clause);
+}
+
+/** Some causes name their machine, some say "it", and others begin with their verb. */
 function nameSubject(subject: string, clause: string): string {
   if (clause.startsWith(subject)) return clause;
+  if (isPredicate(clause)) return `${getShortName(subject)} ${clause}`;
   return subject === 'cluster' || clause.includes(subject) ? capitalize(clause) : `On ${getShortName(subject)}, ${clause}`;
 }

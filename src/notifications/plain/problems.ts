@@ -11,6 +11,9 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 /** A mail explains this many different cases of a group, and only names the other machines. */
 const maxMembers = 8;
+/** The owner needs no reminder of a problem that is younger than this. */
+const recentMs = 3 * 86_400_000;
+const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
   readonly machine: string;
@@ -28,7 +31,8 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
       details: group.every((other) => isDeepStrictEqual(other.details, details)) ? details : [],
       advice: group.every((other) => isDeepStrictEqual(other.advice, advice)) ? advice : [],
     };
-    return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...shared, machines }));
+    const own = new Set(machines).size > 1 ? { details: applyToEach(shared.details) } : {};
+    return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...shared, ...own, machines }));
   };
   return groupBy(statements, ({ level, predicates }) => `${level}/${predicates[0]}`).flatMap((group) => {
     const cases = groupBy(group, ({ details, advice }) => JSON.stringify([details, advice])).flatMap(merge);
@@ -36,6 +40,12 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
     const members = cases.slice(0, maxMembers).map(({ headline, details, advice }) => ({ headline, details, advice }));
     return merge(group).map((paragraph) => ({ ...paragraph, details: [], advice: [], members }));
   });
+}
+
+/** A cause is worded for one machine, so its "it" has nothing to refer to after several names. */
+function applyToEach(details: readonly string[] = []): readonly string[] {
+  const first = details.findIndex((text) => /\bits?\b/i.test(text));
+  return details.map((text, index) => (index === first ? `For each of them: ${text}` : text));
 }
 
 const pluralForms = new Map(
@@ -60,6 +70,21 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
     }));
 }
 
+/** Names the problems that other messages explain. */
+export function describeEarlierProblems(problems: readonly MachineProblem[], nowMs: number): readonly Paragraph[] {
+  const statements = stateProblems(problems, nowMs).map(({ machine, predicates }): MachineStatement => ({
+    machine,
+    predicates,
+    level: 'minor',
+  }));
+  return groupStatements(statements).map(({ level, headline, fullHeadline }, index, all) => ({
+    level,
+    headline: `Still open from before: ${headline}`,
+    ...(fullHeadline === undefined ? {} : { fullHeadline: `Still open from before: ${fullHeadline}` }),
+    advice: index === all.length - 1 ? statusAdvice : [],
+  }));
+}
+
 export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const problems = alerts.flatMap(({ problem }) => problem ?? []);
   return [
@@ -70,8 +95,22 @@ export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): rea
   ];
 }
 
-/** The subject says how old its problem is, so that a reminder does not read like a new failure. */
+/** A recent problem comes last. It is not left out, because one that follows from another has had no message of its own. */
 export function describeReminders(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
+  const problems = omitRepeatedProblems(alerts.flatMap(({ problem }) => problem ?? []));
+  const distinct = alerts.filter(({ problem }) => problem === undefined || problems.includes(problem));
+  const recent = distinct.filter(({ sinceMs }) => nowMs - sinceMs < recentMs);
+  const due = distinct.filter((alert) => !recent.includes(alert));
+  return [
+    ...describeWithAge(due, nowMs),
+    ...describeOpenAlerts(recent, nowMs).map((one): Paragraph =>
+      one.level === 'urgent' && due.length > 0 ? { ...one, level: 'important' } : one,
+    ),
+  ];
+}
+
+/** The subject says how old its problem is, so that a reminder does not read like a new failure. */
+function describeWithAge(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   return describeOpenAlerts(alerts, nowMs).map((paragraph) => {
     const own = alerts.filter(({ subject, plain }) => paragraph.machines?.includes(subject) ?? plain?.[0] === paragraph);
     if (own.length === 0) return paragraph;
@@ -84,9 +123,9 @@ export function describeReminders(alerts: readonly Alert[], nowMs: number): read
 const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates']>>> = {
   damage: ['no longer needs repair', 'no longer need repair'],
   worse: ['no longer has trouble with its kernel', 'no longer have trouble with their kernel'],
-  failure: ['no longer has an unsuccessful update', 'no longer have an unsuccessful update'],
+  failure: ['no longer needs attention for its failed update', 'no longer need attention for their failed updates'],
   doubt: ['no longer needs checking', 'no longer need checking'],
-  unpatched: ['is no longer kept from being patched', 'are no longer kept from being patched'],
+  unpatched: ['is no longer being skipped', 'are no longer being skipped'],
   'possibly-worse': ['no longer needs checking', 'no longer need checking'],
   repository: ['no longer has a broken package repository', 'no longer have a broken package repository'],
   copy: ['no longer has a leftover snapshot or backup', 'no longer have a leftover snapshot or backup'],
@@ -95,17 +134,21 @@ const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates
 /** The end of one problem must not read like an all-clear for a machine that has another. */
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {
   return groupStatements(
-    groupBy(ended, ({ subject }) => subject).map(([{ source, subject, key, remaining }]): MachineStatement => {
+    groupBy(ended, ({ subject }) => subject).map(([{ source, subject, key, remaining, remainingProblem }]): MachineStatement => {
       if (source !== 'machine')
-        return { machine: capitalize(subject), level: 'success', predicates: ['is no longer held up', 'are no longer held up'] };
+        return { machine: capitalize(subject), level: 'success', predicates: ['is no longer blocked', 'are no longer blocked'] };
       const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
       const [one, many] = (kind && endings[kind]) ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
       if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
+      const condition =
+        remainingProblem === undefined
+          ? `still has a problem (${remaining})`
+          : describeProblem(remainingProblem, remainingProblem.sinceMs).condition;
       return {
         machine: subject,
         level: 'success',
-        predicates: [`${one}, but has another problem`, `${many}, but have another problem`],
-        advice: [{ text: 'To see it, run', command: 'proxroll status' }],
+        predicates: [`${one}, but ${condition}`, `${many}, but ${toPlural(condition)}`],
+        advice: statusAdvice,
       };
     }),
   );

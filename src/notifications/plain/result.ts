@@ -11,7 +11,7 @@ import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
-import { listRemainingCauses } from '../../model/run/event.ts';
+import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { formatList } from '../../model/text/format.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -21,7 +21,7 @@ import { formatPastTime } from '../../report/status/past-times.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
 import { formatMachineCounts, groupCompletedWork } from '../../report/status/results.ts';
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
-import { groupStatements, stateProblems, type MachineStatement } from './problems.ts';
+import { describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
 import { capitalize } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
@@ -53,22 +53,30 @@ export function describeResult(state: RunState, problems: readonly MachineProble
   const isAllClear = mentioned.length + earlier.length === 0 && !findings.some(needsAttention);
   return [
     ...findings,
-    ...describeMachines(
-      'minor',
-      earlier.map(({ machine }) => machine),
-      'has a problem that is still open',
-      'have problems that are still open',
-    ).map((paragraph) => ({ ...paragraph, advice: [{ text: 'To see what to do, run', command: 'proxroll status' }] })),
+    ...describeEarlierProblems(earlier, state.lastAtMs),
     ...summary.map((headline) => buildParagraph('success', headline, isAllClear ? ['you need to do nothing'] : [])),
   ];
 }
 
-/** Lets the news head the result of a scheduled run. What the owner knows already is still said, but alarms nobody again. */
-export function emphasizeNews(paragraphs: readonly Paragraph[], news: readonly string[]): readonly Paragraph[] {
+/**
+ * Lets the news head the result of a scheduled run. What the owner knows already is still said, but alarms nobody again. A node that the
+ * run has left unfinished still comes before any success.
+ */
+export function emphasizeNews(
+  paragraphs: readonly Paragraph[],
+  news: readonly string[],
+  { nodesDone, nodeLimits = [] }: RunState,
+): readonly Paragraph[] {
+  const unfinished = new Set([
+    ...nodesDone.flatMap(({ node, stage, left }) => (stage === undefined && left.length > 0 ? node : [])),
+    ...nodeLimits.flatMap(({ nodes }) => nodes),
+  ]);
+  const staysImportant = ({ level, machines = [] }: Paragraph): boolean =>
+    level === 'urgent' || machines.some((one) => unfinished.has(one));
   const known = paragraphs.filter((one) => needsAttention(one) && one.machines?.some((machine) => news.includes(machine)) === false);
   return [
     ...paragraphs.filter((one) => !known.includes(one)),
-    ...known.map((one): Paragraph => ({ ...one, level: one.level === 'urgent' ? 'important' : 'minor' })),
+    ...known.map((one): Paragraph => ({ ...one, level: staysImportant(one) ? 'important' : 'minor' })),
   ];
 }
 
@@ -180,8 +188,10 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
   const rows = buildMachineStatusRows(state).filter(({ node }) => !troubled.includes(node));
   const clauses = groupCompletedWork(rows, state).map(({ verb, machines }) => {
     const [first, second] = machines;
-    if (second !== undefined) return `${formatMachineCounts(machines)} were ${verb}`;
-    return `${getShortName(first?.node ?? '')} was ${verb}`;
+    const [one, many] = machines.every(({ done }) => done !== undefined && ranOnlyUpdateCommand(done) && done.hasNewerUpdates !== true)
+      ? ['works after running its update command', 'work after running their update command']
+      : [`was ${verb}`, `were ${verb}`];
+    return second === undefined ? `${getShortName(first?.node ?? '')} ${one}` : `${formatMachineCounts(machines)} ${many}`;
   });
   if (clauses.length > 0) return [formatList(clauses)];
   if (hasFindings) return [];

@@ -243,6 +243,7 @@ async function assertChangedPackagesAdmitted(
       subject: node,
       headline: `the available updates differ from the plan; added: ${added}`,
       advice: '',
+      isPlanChange: true,
     });
   const { plan } = context.state();
   const machine = plan?.machines?.find((machinePlan) => machinePlan.node === node);

@@ -51,7 +51,7 @@ test('warns of other packages, and journals everything else that a revision adds
   await harness.drive(admitRevisedPlan(revised, harness.context));
   const headline = 'the available updates differ from the plan; added: -libold1; no longer pending: none';
   assert.deepEqual(harness.events, [
-    { type: 'warned', subject: 'pve2', headline, advice: '' },
+    { type: 'warned', subject: 'pve2', headline, advice: '', isPlanChange: true },
     { type: 'plan.revised', plan: revised, added: ['pve2: restarts ct 120 (dns)'] },
   ]);
 });

@@ -75,6 +75,6 @@ test('says with the end of one problem that the same guest still needs repair', 
   site.getSystem(110).apt.brokenRepositories.clear();
   await site.print('updates', '--refresh');
   const message = site.nightly.messages.at(-1) ?? assert.fail('nothing was sent');
-  assert.equal(getHeadline(message), 'web0 no longer has a broken package repository, but has another problem');
+  assert.equal(getHeadline(message), 'web0 no longer has a broken package repository, but is down after its update');
   assert.equal(message.outcome, 'resolved: ct 110 (web0), formerly "broken repository"; remaining: ct 110 (web0), needs repair');
 });

@@ -168,7 +168,7 @@ export function createNewsFilter({
         facts: [...added.flatMap(({ facts }) => facts), ...message.facts],
         // A known problem is still listed, but alarms nobody again.
         severity: hasNewError ? message.severity : shown.length > 0 ? 'warning' : 'info',
-        ...(hasNewError || message.plain === undefined ? {} : { plain: emphasizeNews(message.plain, news) }),
+        ...(hasNewError || message.plain === undefined ? {} : { plain: emphasizeNews(message.plain, news, state) }),
         ...(isPlain && (isFrequent || isStillBlocked) && !hasRebootedNode(state) ? { isRoutine: true } : {}),
       };
       return send(result);

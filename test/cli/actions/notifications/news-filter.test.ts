@@ -163,7 +163,7 @@ test('names the news in the subject of a result', async () => {
   assert.deepEqual(await site.finish(), ['warning: wiki was not patched', 'warning: new: ct 110 (wiki), copy not deleted']);
   site.problems = [buildProblem('copy')];
   assert.deepEqual(await site.finish({ ...withTurn(), schedule: monthly }), [
-    'info: wiki is no longer kept from being patched, but has another problem',
+    'info: wiki is no longer being skipped, but has a snapshot or backup that was not deleted',
   ]);
   site.problems = [];
   assert.deepEqual(await site.finish(), ['info: resolved: ct 110 (wiki), formerly "copy not deleted"']);
@@ -356,6 +356,38 @@ test('reports each reason for a refusal once, and checks it again before the rem
   );
   site.options = { recheck: () => Promise.resolve(undefined) };
   assert.deepEqual(await site.refresh(7), []);
+});
+
+test('does not remind of a new problem on the day of one that has ended', async () => {
+  const site = new Site();
+  site.problems = [buildProblem('unpatched', { machine: 'pve1', vmid: 1 })];
+  await site.refresh();
+  await site.refresh(6);
+  site.problems = [...site.problems, buildProblem('damage', { sinceMs: site.clock.now() })];
+  await site.refresh();
+  site.problems = site.problems.slice(1);
+  await site.refresh();
+  assert.deepEqual([await site.refresh(1), await site.refresh(6)], [[], ['error: still open: ct 110 (wiki), needs repair']]);
+});
+
+test('leads a reminder with the problem that is due', async () => {
+  const site = new Site();
+  site.problems = [buildProblem('repository', { sinceMs: site.clock.now() })];
+  await site.refresh();
+  await site.refresh(6);
+  site.problems = [buildProblem('unpatched', { summary: 'it is locked', sinceMs: site.clock.now() }), ...site.problems];
+  await site.refresh();
+  await site.refresh(1);
+  assert.deepEqual(
+    site.last[0]?.plain?.map(({ headline }) => headline),
+    ['wiki has a broken package repository (reminder after 7 days)', 'wiki was not patched'],
+  );
+});
+
+test('keeps a node that is known to be unfinished in the subject of a result', async () => {
+  const site = new Site();
+  const state = { schedule: monthly, nodesDone: [{ ...nodeTurn, left: ['work remains'], packages: 1 }] };
+  assert.deepEqual([await site.finish(state), await site.finish(state)], [['warning: pve2 has work left'], ['info: pve2 has work left']]);
 });
 
 test('forgets the refusal of a schedule that was removed', async () => {
