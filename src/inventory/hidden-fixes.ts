@@ -109,7 +109,10 @@ async function readDnfFixes(hostShell: HostShell, { changes, withheld = [] }: Pa
       if (present.version === version && present.installedAtS > nowMs / 1000 - uptimeS) installed.push({ name, version });
       if (!offered.has(name) && isLaterBuild(version, present.version)) keptBack.set(name, { name, from: present.version, to: version });
     }
-    return { installed, keptBack: [...keptBack.values()] };
+    return {
+      installed,
+      keptBack: [...keptBack.values()].map((fix) => ({ ...fix, pinnedIn: "dnf's version locks, excludes or priorities" })),
+    };
   });
 }
 

@@ -86,10 +86,13 @@ test('an ordinary update is no exposure, whether it is installed by hand or held
   assert.deepEqual((await refreshRow(program)).reading?.restartReasons, { known: true, value: [] });
 });
 
-for (const [name, system] of Object.entries({ apt: {}, dnf: { system: 'fedora' } }))
+for (const [name, system, obstacle] of [
+  ['apt', {}, 'a package hold'],
+  ['dnf', { system: 'fedora' }, 'a pin'],
+] as const)
   test(`a fix behind a hold of ${name} is an exposure`, async () => {
     const program = await createProgram({ pending: [fix], held: ['libssl3t64'], ...system });
-    assert.deepEqual(await refresh(program), ['0 days: a security fix for libssl3t64 is blocked by a package hold']);
+    assert.deepEqual(await refresh(program), [`0 days: a security fix for libssl3t64 is blocked by ${obstacle}`]);
   });
 
 test('any update of apk may be a fix', async () => {
