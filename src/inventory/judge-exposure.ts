@@ -95,6 +95,9 @@ async function judgeRows(
       isTimerOn,
       schedules: schedules.flatMap((schedule) => applyToMachine(schedule, row, findReservation(row))),
       isTimetableNew: before.timetable !== '' && before.timetable !== timetable && !hasMissedRun,
+      wasTimerOff: before.verdicts.some(
+        ({ machine, cause }) => machine === row.title && (cause === 'timer-off' || cause === 'timer-was-off'),
+      ),
       clusterHolds: hold === undefined ? [] : parseHoldPeriods(hold.text),
       kernelSeriesDays: config.new_kernel_series_days,
       leadDays: config.lead_days,

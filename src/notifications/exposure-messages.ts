@@ -74,7 +74,7 @@ function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup):
   const isAlike = verdicts.every(
     ({ summary, steps }) => summary === first?.summary && JSON.stringify(steps) === JSON.stringify(first.steps),
   );
-  const age = formatDays(origin.atMs - Math.min(...verdicts.map(({ sinceMs }) => sinceMs)));
+  const age = formatDays(origin.atMs - Math.min(...(isAlike ? verdicts : verdicts.slice(0, 1)).map(({ sinceMs }) => sinceMs)));
   const describe = ({ machine, summary }: ExposureVerdict): string =>
     isAlike ? capitalizeSentence(summary) : `${getShortName(machine)}: ${summary}`;
   const paragraph: Paragraph = {

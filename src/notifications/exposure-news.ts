@@ -10,6 +10,8 @@ export const reportedExposureSchema = z.object({
   key: z.string(),
   machine: z.string(),
   vmid: z.number().optional(),
+  /** True if no other problem explains it, although one may explain a further exposure of the machine. */
+  hasOwnCause: z.boolean().optional(),
   /** The last time at which it had its level. A fix that appears later is another exposure. */
   seenAtMs: z.number(),
   /** The time of the last message that named it, or else of its first sighting. */
@@ -63,7 +65,10 @@ export function compareExposures(
     const { machine, vmid } = verdict;
     const key = getKey(verdict);
     const { atMs = nowMs, state = isExplained(verdict) ? 'explained' : 'waiting' } = known.get(key) ?? {};
-    if (!open.has(key)) open.set(key, { key, machine, vmid, seenAtMs: nowMs, atMs, state, verdict });
+    // No other problem's message has said that the timer is off.
+    const isNews = state === 'explained' && verdict.cause === 'timer-off';
+    const entry = { key, machine, vmid, hasOwnCause: !isExplained(verdict), seenAtMs: nowMs, atMs, verdict };
+    if (!open.has(key)) open.set(key, { ...entry, state: isNews ? 'waiting' : state });
   }
   const isDue = ({ state, atMs }: ReportedExposure, verdict: ExposureVerdict): boolean => {
     const intervalDays = verdict.level === 'choice' ? 30 : isExplained(verdict) ? 9 : 7;
@@ -107,7 +112,7 @@ export function markAsReminded(
   nowMs: number,
 ): readonly ReportedExposure[] {
   const keys = new Set(named.map(getKey));
-  return before.map((entry) => (keys.has(entry.key) ? { ...entry, atMs: nowMs } : entry));
+  return before.map((entry) => (keys.has(entry.key) && entry.hasOwnCause !== true ? { ...entry, atMs: nowMs } : entry));
 }
 
 /**

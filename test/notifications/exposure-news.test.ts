@@ -16,7 +16,12 @@ function listNews(days: number, listVerdicts: (day: number) => readonly Exposure
   let known: readonly ReportedExposure[] = [];
   return Array.from({ length: days }, (_, day) => {
     if (day % 7 === 4 && day <= remindedUntil) known = markAsReminded(known, listVerdicts(day), day * dayMs);
-    const { groups, ended, reported } = compareExposures(known, listVerdicts(day), () => remindedUntil > 0, day * dayMs);
+    const { groups, ended, reported } = compareExposures(
+      known,
+      listVerdicts(day),
+      ({ cause }) => remindedUntil > 0 && cause !== 'timer-off',
+      day * dayMs,
+    );
     known = reported;
     return [...groups.map(({ verdicts }) => `${day} ${verdicts.map(({ machine }) => machine).join()}`), ...ended.map(() => `${day} end`)];
   }).flat();
@@ -66,9 +71,17 @@ test('gives no all-clear while a known problem keeps a newer fix away', () => {
   );
 });
 
+test('the reminders of another problem do not hide a stopped timer', () => {
+  const unreadable: ExposureVerdict = { ...nas, cause: 'unreadable' };
+  assert.deepEqual(
+    listNews(20, (day) => (day < 2 ? [unreadable] : [nas, unreadable]), 20),
+    ['2 nas', '9 nas', '16 nas'],
+  );
+});
+
 test('leaves an exposure to another problem only while that has reminders', () => {
   assert.deepEqual(
-    listNews(30, () => [nas], 18),
+    listNews(30, () => [{ ...nas, cause: 'none' }], 18),
     ['27 nas'],
   );
   const problem: MachineProblem = { machine: 'nas', kind: 'unpatched', summary: '', steps: [], sinceMs: 0 };

@@ -84,6 +84,8 @@ export function explainExposure(
       return exposure.kind === 'withheld'
         ? [what, withholdingTexts[exposure.cause].describeRemedy(schedule)]
         : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${packages}`}`];
+    case 'timer-was-off':
+      return [`${what}, because the timer was off when its run was due`, rich`to patch it now: ${cmd`proxroll run ${target}`}`];
     case 'undone':
       return [what, 'look for what restores the old version, such as a configuration tool or a daily reset to a snapshot'];
     case 'off-during-runs':

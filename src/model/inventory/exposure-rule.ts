@@ -23,8 +23,8 @@ export const graceWithoutRunMs = 167 * 3_600_000;
 export const kernelIntervalMs = 30 * dayMs;
 /** A guest that was started this recently is in use, although the daily refresh finds it stopped. */
 const dailyUseMs = dayMs;
-/** The fixes of a guest that is started on working days keep their age over a long weekend. */
-const regularUseMs = 4 * dayMs;
+/** The fixes of a guest that is started every week keep their age while it is off. */
+const regularUseMs = 8 * dayMs;
 
 /** A schedule, as it applies to one machine. */
 export interface MachineSchedule {
@@ -46,6 +46,8 @@ export interface ExposureFacts {
   readonly schedules: readonly MachineSchedule[];
   /** True if the timer has just been started or the schedules edited, so that their earlier starts never existed. */
   readonly isTimetableNew: boolean;
+  /** True if the machine's last verdict has blamed the timer. */
+  readonly wasTimerOff?: boolean;
   readonly clusterHolds: readonly Pick<HoldPeriod, 'fromMs' | 'untilMs'>[];
   readonly kernelSeriesDays: number;
   readonly leadDays: number;
@@ -121,7 +123,7 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
 
 function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number, facts: ExposureFacts): Decision {
   const { nowMs } = facts;
-  const countsFromMs = facts.isTimetableNew && findEndingRun(exposure, row, nowMs, facts) ? nowMs : fromMs;
+  const countsFromMs = isExcusedByNewTimetable(exposure, row, facts) ? nowMs : fromMs;
   const schedules = facts.schedules.map((schedule) => skipApprovedRun(schedule, countsFromMs));
   const run = findEndingRun(exposure, row, countsFromMs, { ...facts, schedules });
   const deadlineMs =
@@ -130,6 +132,12 @@ function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number
   const isChoice = cause === 'setting' || cause === 'manual-restart';
   const inTime = run === undefined || isChoice || exposure.kind === 'unreadable' ? 'row-only' : 'expected';
   return { level: nowMs < deadlineMs ? inTime : isChoice ? 'choice' : 'overdue', cause, countsFromMs, ...(run && { run }) };
+}
+
+/** Starting the timer makes up for a missed run only if the next one is near. */
+function isExcusedByNewTimetable(exposure: Exposure, row: InventoryRow, facts: ExposureFacts): boolean {
+  const next = facts.isTimetableNew ? findEndingRun(exposure, row, facts.nowMs, facts) : undefined;
+  return next !== undefined && (facts.wasTimerOff !== true || next.atMs - facts.nowMs <= 7 * dayMs);
 }
 
 function wasStartedWithin(periodMs: number, { runningSinceMs = -Infinity }: InventoryRow, { nowMs }: ExposureFacts): boolean {
@@ -208,11 +216,13 @@ function findCause(exposure: Exposure, row: InventoryRow, run: ScheduledRun | un
   if (obstacle !== undefined) return obstacle;
   if (isUnchecked(row, facts) && facts.isRefreshFailing) return 'no-refresh';
   if (exposure.kind === 'withheld' || exposure.kind === 'kept-back') return 'withheld';
-  return findMachineCause(exposure, row, facts);
+  return findMachineCause(exposure, row, run, facts);
 }
 
-function findMachineCause(exposure: Exposure, row: InventoryRow, facts: ExposureFacts): ExposureCause {
+function findMachineCause(exposure: Exposure, row: InventoryRow, run: ScheduledRun, facts: ExposureFacts): ExposureCause {
   if (exposure.kind === 'pending' && exposure.isUndone === true) return 'undone';
-  if (row.isStopped === true || (row.skipReason === undefined && wasStartedWithin(dailyUseMs, row, facts))) return 'off-during-runs';
-  return row.skipReason === undefined ? 'none' : 'skipped';
+  if (row.isStopped === true) return 'off-during-runs';
+  if (row.skipReason !== undefined) return 'skipped';
+  if (facts.wasTimerOff === true && run.atMs < facts.nowMs) return 'timer-was-off';
+  return wasStartedWithin(Math.min(regularUseMs, facts.nowMs - run.atMs), row, facts) ? 'off-during-runs' : 'none';
 }

@@ -34,6 +34,7 @@ export const exposureCauses = [
   'manual-restart',
   'unreadable',
   'withheld',
+  'timer-was-off',
   'undone',
   'off-during-runs',
   'skipped',

@@ -121,6 +121,18 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
     '1 expected, 7 row-only, 9 expected, 10 overdue off-during-runs',
   ],
   ['a drain', () => ({ schedules: [every(7, { obstacle: 'drain' })] }), '1 expected, 10 overdue drain'],
+  [
+    'a guest that is off for two weekly runs',
+    (day) => ({
+      row: { ...((day === 7 || day === 14) && { isStopped: true }), ...(day > 7 && { runningSinceMs: (day > 14 ? 15 : 8) * dayMs }) },
+    }),
+    '1 expected, 7 row-only, 8 expected, 14 row-only, 15 expected, 17 overdue off-during-runs, 23 overdue none',
+  ],
+  [
+    'a timer that is off for a monthly run',
+    (day) => ({ schedules: [every(28)], isTimerOn: day !== 28, isTimetableNew: day === 28 || day === 29, wasTimerOff: day > 28 }),
+    '1 expected, 28 overdue timer-off, 29 expected, 31 overdue timer-was-off',
+  ],
   ['an exclusion', () => ({ row: { exclusion: 'excluded' } }), '1 row-only'],
   ['a failing refresh', () => ({ reading: { updates: [], readAtMs: dayMs }, isRefreshFailing: true }), '4 row-only, 8 overdue no-refresh'],
 ];
