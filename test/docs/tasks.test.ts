@@ -240,7 +240,8 @@ testTask('Patch containers nightly, and nodes by hand', {
     assert.deepEqual(await passNight(), { exit: 0, sent: [] });
     const [, status = ''] = await reader.follow(3);
     assert.equal(world.node('pve2').runningKernel, newKernel);
-    assert.match(status, /last run ended at 03:0\d: nothing to do.* Schedule nightly is next due on Wed 2026-03-04 03:00/);
+    assert.match(status, /last run ended at 03:\d\d: 1 node, .* patched\. Schedule nightly is next due on Wed 2026-03-04 03:00/);
+    assert.match(await reader.type('proxroll status --verbose'), /Schedule nightly .* last run: 2026-03-03 03:0\d, nothing to do/);
   },
   failures: {
     async 'when the run of the nodes pauses'(start) {
