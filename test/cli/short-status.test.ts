@@ -43,7 +43,7 @@ test('four problems take at most 40 lines, and each keeps its command', async ()
   assert.match(lines.join(' '), /^4 machines need attention\..* sonarr is down after its update .*restore its backup from 03:0\d on 2 Mar/);
   assert.deepEqual(
     lines.filter((line) => line.startsWith('    ')).map((line) => line.trim()),
-    ['proxroll updates 200', 'proxroll updates 203'],
+    ['proxroll updates 200', 'proxroll reject --lift --machine 203'],
   );
 });
 
@@ -54,8 +54,12 @@ test('gives both ends of what a rollback has discarded, days later', async () =>
   assert.match((await site.program.calls(['status', '--verbose'])).out, /^run \S+ of \S+ ct 101 \(wiki\) rolled back/m);
   await site.passNights(2);
   const text = (await readLines(site)).join(' ').replaceAll(/ +/g, ' ');
-  assert.match(text, /wiki was rolled back and works .* Its changes from 03:00 to 03:0\d on 2 Mar were set aside\./);
-  assert.doesNotMatch(text, /UTC|everything written|--lift|wiki\)? failed/);
+  assert.match(
+    text,
+    /wiki was rolled back and works, but lacks security fixes .* Its changes from 03:00 to 03:0\d on 2 Mar were set aside\./,
+  );
+  assert.match(text, /missing since 2 Mar\..* Runs will try the next version\..* proxroll reject --lift --machine 101/);
+  assert.doesNotMatch(text, /UTC|everything written|needs doing|wiki\)? failed/);
 });
 
 test("lists a guest's hold at once, and until it is released or has expired", async () => {

@@ -130,6 +130,10 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   await site.program.clock.pass(7 * 86_400_000);
   await site.program.calls(['updates', '--refresh']);
   const reminder = readLastMessage(site);
-  assert.match(reminder.push, /^wiki was rolled back and works \(reminder after 7 days\)[^]* from 03:00 to 03:0\d on 2 Mar were /);
+  assert.match(
+    reminder.push,
+    /^wiki was rolled back and works, but lacks security fixes \(reminder after 7 days\)[^]* from 03:00 to 03:0\d on 2 Mar were /,
+  );
+  assert.match(reminder.mail, /A security fix has been missing since 2 Mar\.[^]*proxroll reject --lift --machine 104/);
   assert.deepEqual(listPriorities(reminder.message), [3, 5, true, 4096]);
 });

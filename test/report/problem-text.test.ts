@@ -1,6 +1,8 @@
 /** Tests the short wording of each problem, from the facts in a machine's record. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ExposureVerdict } from '../../src/model/inventory/exposure-verdict.ts';
+import { addMissingFixes } from '../../src/model/inventory/missing-fixes.ts';
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { fromLocalTime } from '../../src/model/time/time-zone.ts';
 import { formatPastPeriod } from '../../src/report/status/past-times.ts';
@@ -84,4 +86,17 @@ test('lists machines with the same obstacle together, but each damaged one by it
     );
   assert.deepEqual([list('unpatched').length, list('damage').length], [1, 3]);
   assert.match(list('unpatched').join(''), /The same goes for b and c\./);
+});
+
+test('a problem names the missing fix that it explains, and no other', () => {
+  const verdict: ExposureVerdict = { ...base, level: 'overdue', cause: 'skipped', sinceMs: at(1, 180) };
+  const word = (kind: MachineProblem['kind'], changes: Partial<ExposureVerdict> = {}): string | undefined =>
+    addMissingFixes([{ ...base, kind }], [{ ...verdict, ...changes }]).flatMap((one) => describeProblem(one, at(20, 0)).details)[1];
+  for (const kind of ['damage', 'worse', 'failure', 'unpatched'] as const)
+    assert.equal(word(kind), 'A security fix has been missing since 1 Apr.');
+  assert.equal(word('repository', { cause: 'unreadable' }), 'A security fix may have been missing since 1 Apr.');
+  assert.deepEqual(
+    [word('copy'), word('failure', { vmid: 105 }), word('failure', { level: 'expected' })],
+    [undefined, undefined, undefined],
+  );
 });

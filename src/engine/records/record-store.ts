@@ -23,6 +23,7 @@ import { namedGuestSchema } from '../../model/records/named-guests.ts';
 import { distrustOldAdvice } from '../../compat/record-advice.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 import { distrustOldCopies } from '../../compat/copy-advice.ts';
+import { addMissingFixes } from '../../model/inventory/missing-fixes.ts';
 import { addOverdueProblems } from '../../model/inventory/exposure-verdict.ts';
 import { readExposureVerdicts } from '../inventory/exposure-file.ts';
 
@@ -61,7 +62,8 @@ export async function readMachineRecords(store: StateStore, cluster?: GuestList)
 /** Unlike the records that a run works with, this includes the ended turns of the run that is in progress. */
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
   const { machines } = await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true);
-  return addOverdueProblems(listOpenProblems(machines), await readExposureVerdicts(store));
+  const verdicts = await readExposureVerdicts(store);
+  return addOverdueProblems(addMissingFixes(listOpenProblems(machines), verdicts), verdicts);
 }
 
 declare module '../context/per-run-state.ts' {

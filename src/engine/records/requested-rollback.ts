@@ -22,7 +22,8 @@ export function addTakenBackWork(record: MachineRecord, state: RunState): Machin
     added.push({ ...fault, work: 'command', cause: 'its update command has not run since a requested rollback' });
   if (fixes.length > 0)
     added.push({ ...fault, work: 'packages', cause: `it lacks security fixes since a requested rollback of ${formatShortList(fixes)}` });
-  return { ...record, unfinished: added.reduce(addUnfinishedWork, record.unfinished) };
+  const marked = added.map((work): UnfinishedWork => ({ ...work, brief: { headline: work.cause, isTakenBack: true } }));
+  return { ...record, unfinished: marked.reduce(addUnfinishedWork, record.unfinished) };
 }
 
 export function forgetUndoneRuns(record: MachineRecord, { run, guestRollback }: RunState): MachineRecord {

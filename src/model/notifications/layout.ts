@@ -2,13 +2,14 @@
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { separateDestructiveCommands } from '../text/advice-parts.ts';
 import type { AdviceStep } from '../text/advice-steps.ts';
+import { isDestructiveCommand } from '../text/destructive-commands.ts';
 import { pluralize } from '../text/format.ts';
 import type { TextPart } from '../text/rich-text.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { formatNotificationSubject, hasReport, type NotificationMessage } from './message.ts';
 import { needsAttention, sortParagraphs, type Paragraph, type Statement } from './paragraph.ts';
 
-/** This includes the title. */
+/** This includes the title. Only the first thing to do in an urgent push may exceed it. */
 const maxPushWords = 60;
 /** A sentence that quotes a program's output can have any length. */
 const maxSentenceWords = 25;
@@ -83,12 +84,22 @@ export function toReadableNotification(message: NotificationMessage, form: 'mail
 }
 
 /** The order in which pieces get their room. A consequence is the last of several details, such as the data that a rollback has cost. */
-const ranks = { headline: 1, firstAdvice: 2, consequence: 3, success: 4, detail: 5, advice: 6, minorHeadline: 7, minorRest: 8 } as const;
+const ranks = {
+  headline: 1,
+  firstAdvice: 2,
+  consequence: 3,
+  furtherAdvice: 4,
+  success: 5,
+  detail: 6,
+  advice: 7,
+  minorHeadline: 8,
+  minorRest: 9,
+} as const;
 
-/** A push has all of a piece or nothing of it, because half of some advice may be wrong advice. */
+/** A push has all of a piece or nothing of it. */
 interface Piece {
   readonly paragraph: Paragraph;
-  readonly role: 'headline' | 'detail' | 'advice';
+  readonly role: 'headline' | 'detail' | 'advice' | 'further-advice';
   readonly parts: readonly TextPart[];
   readonly rank: number;
 }
@@ -108,10 +119,12 @@ function formatPushBody(message: NotificationMessage, maxWords: number): string 
       .join('\n');
   };
   if (countWords(format(pieces)) <= maxWords) return format(pieces);
-  const chosen: Piece[] = [];
-  for (const piece of [...pieces].sort((a, b) => a.rank - b.rank)) {
+  const urgent = pieces.find(({ role, paragraph }) => role === 'advice' && paragraph.level === 'urgent')?.paragraph;
+  const chosen = pieces.filter(({ role, paragraph }) => paragraph === urgent && (role === 'headline' || role === 'advice'));
+  for (const piece of pieces.filter((one) => !chosen.includes(one)).sort((a, b) => a.rank - b.rank)) {
     const { role, paragraph } = piece;
-    const isIntroduced = role === 'headline' || paragraph === paragraphs[0] || chosen.some((other) => other.paragraph === paragraph);
+    const has = (wanted: Piece['role']): boolean => chosen.some((other) => other.paragraph === paragraph && other.role === wanted);
+    const isIntroduced = role === 'further-advice' ? has('advice') : role === 'headline' || paragraph === paragraphs[0] || has('headline');
     if (isIntroduced && countWords(format([...chosen, piece])) <= maxWords) chosen.push(piece);
   }
   return format(chosen);
@@ -121,6 +134,9 @@ function formatPushBody(message: NotificationMessage, maxWords: number): string 
 function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
   const { level, headline, details = [], advice = [] } = paragraph;
   const isMain = index === 0 || needsAttention(paragraph);
+  const isLeading = index === 0 || level === 'urgent';
+  const adviceRank = isLeading ? ranks.firstAdvice : isMain ? ranks.advice : ranks.minorRest;
+  const end = isLeading ? findEndOfFirstAction(advice) : advice.length;
   const pieces: readonly Omit<Piece, 'paragraph'>[] = [
     {
       role: 'headline',
@@ -132,13 +148,16 @@ function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
       parts: toParts([limitWords(text)], []),
       rank: !isMain ? ranks.minorRest : position > 0 && position === details.length - 1 ? ranks.consequence : ranks.detail,
     })),
-    {
-      role: 'advice',
-      parts: toParts([], advice),
-      rank: index === 0 || level === 'urgent' ? ranks.firstAdvice : isMain ? ranks.advice : ranks.minorRest,
-    },
+    { role: 'advice', parts: toParts([], advice.slice(0, end)), rank: adviceRank },
+    { role: 'further-advice', parts: toParts([], advice.slice(end)), rank: ranks.furtherAdvice },
   ];
   return pieces.flatMap((piece) => (piece.parts.length === 0 ? [] : { ...piece, paragraph }));
+}
+
+/** Adjacent commands stay together, and one that discards data stays with its warnings and alternatives. */
+function findEndOfFirstAction(advice: readonly AdviceStep[]): number {
+  const end = advice.findIndex(({ text }, index) => text !== '' && advice[index - 1]?.command !== undefined);
+  return end === -1 || advice.slice(0, end).some(({ command = '' }) => isDestructiveCommand(command)) ? advice.length : end;
 }
 
 function referToDetails(message: NotificationMessage, omittedCount: number): readonly TextPart[] {

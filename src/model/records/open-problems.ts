@@ -46,6 +46,16 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly isSavePartial?: true;
   /** The copy from before the problem. Without `snapshot`, it is a backup. */
   readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
+  readonly missingFix?: MissingFix;
+}
+
+/** The oldest exposure that a problem explains. */
+export interface MissingFix {
+  readonly sinceMs: number;
+  readonly isCertain: boolean;
+  /** With `problem`, nothing but the problem itself keeps runs from installing the fix. */
+  readonly obstacle: 'problem' | 'rejection' | 'other';
+  readonly steps: readonly AdviceStep[];
 }
 
 export const problemLabels: Readonly<Record<ProblemKind, string>> = {

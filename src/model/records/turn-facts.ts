@@ -19,6 +19,8 @@ const turnBriefSchema = z.object({
   isUnchanged: z.literal(true).optional(),
   /** True if the turn has shown that the update was not the cause. */
   isUpdateCleared: z.literal(true).optional(),
+  /** True if nothing has failed, but a person has taken the update back. */
+  isTakenBack: z.literal(true).optional(),
   /** The period whose writes a rollback has discarded, and how many updates it has taken back. */
   rollback: z.object({ fromMs: z.number(), toMs: z.number(), updateCount: z.number() }).optional(),
 });

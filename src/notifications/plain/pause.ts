@@ -47,7 +47,22 @@ export function describeLastingPause(state: RunState, nowMs: number, awaitsLateN
   const waitsFor = awaitsLateNode ? 'a node to come back' : describePauseWaitCondition(code);
   const level = getPauseCodeProperties(code).severity === undefined ? 'urgent' : 'important';
   const cause = `the run paused at ${formatPastTime(atMs, nowMs)}, because ${headline}`;
-  return buildParagraph(level, `Patching is still paused, and waits for ${waitsFor}`, [cause], advice);
+  return buildParagraph(level, `Patching is still paused, and waits for ${waitsFor}`, [cause, ...describeGuestsLeftDown(state)], advice);
+}
+
+/** Mentions a pause in the result of another run. Its own reminder raises the alarm. */
+export function describeEarlierPause(state: RunState): Paragraph {
+  return buildParagraph(
+    'minor',
+    'An earlier run is still paused',
+    describeGuestsLeftDown(state),
+    rich`to see what to do, run: ${cmd`proxroll status`}`,
+  );
+}
+
+/** The journal does not show whether somebody has started them since. */
+function describeGuestsLeftDown(state: RunState): readonly string[] {
+  return describeStoppedGuests(state).map(({ headline }) => `as far as proxroll knows, ${headline}`);
 }
 
 const maxBlockers = 3;

@@ -26,7 +26,11 @@ import { capitalize } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 /** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
-export function describeResult(state: RunState, problems: readonly MachineProblem[]): readonly Paragraph[] {
+export function describeResult(
+  state: RunState,
+  problems: readonly MachineProblem[],
+  otherRuns: readonly Paragraph[] = [],
+): readonly Paragraph[] {
   const own = groupBy(
     problems.filter(({ run }) => run === state.run),
     ({ machine }) => machine,
@@ -50,9 +54,10 @@ export function describeResult(state: RunState, problems: readonly MachineProble
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
   const summary = summarizeSuccess(state, [...explained, ...remarks.map(({ machine }) => machine)], findings.some(needsAttention));
-  const isAllClear = mentioned.length + earlier.length === 0 && !findings.some(needsAttention);
+  const isAllClear = mentioned.length + earlier.length + otherRuns.length === 0 && !findings.some(needsAttention);
   return [
     ...findings,
+    ...otherRuns,
     ...describeEarlierProblems(earlier, state.lastAtMs),
     ...summary.map((headline) => buildParagraph('success', headline, isAllClear ? ['you need to do nothing'] : [])),
   ];

@@ -5,9 +5,14 @@ import { formatTimeOfDay } from '../terminal/time-format.ts';
 /** Returns `03:00` or `03:00 on 11 Apr`. */
 export function formatPastTime(atMs: number, nowMs: number): string {
   if (getLocalDay(atMs) === getLocalDay(nowMs)) return formatTimeOfDay(atMs);
+  return `${formatTimeOfDay(atMs)} on ${formatPastDate(atMs, nowMs)}`;
+}
+
+/** Returns `11 Apr`, with the year if that is not the present one. */
+export function formatPastDate(atMs: number, nowMs: number): string {
   const date = toLocalDate(atMs);
   const year = date.getUTCFullYear() === toLocalDate(nowMs).getUTCFullYear() ? '' : ` ${date.getUTCFullYear()}`;
-  return `${formatTimeOfDay(atMs)} on ${date.getUTCDate()} ${date.toUTCString().slice(8, 11)}${year}`;
+  return `${date.getUTCDate()} ${date.toUTCString().slice(8, 11)}${year}`;
 }
 
 /** Returns `from 03:00 to 03:03 on 11 Apr`. The end is rounded up, so that the period covers all of the time. */

@@ -8,7 +8,7 @@ import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { toInstructions, toSentence } from '../../model/text/sentences.ts';
-import { formatPastPeriod, formatPastTime } from './past-times.ts';
+import { formatPastDate, formatPastPeriod, formatPastTime } from './past-times.ts';
 
 /** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
 export type Urgency = 'down' | 'waits' | 'none';
@@ -20,7 +20,7 @@ export interface ProblemText {
   readonly condition: string;
   /** The cause, and any consequence, as sentences. They may quote the machine. */
   readonly details: readonly string[];
-  /** The best way forward. A text before a command has no closing punctuation, and any further step only adds a command. */
+  /** The best way forward. A text before a command has no closing punctuation. */
   readonly advice: readonly AdviceStep[];
   readonly urgency: Urgency;
 }
@@ -33,8 +33,10 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
     condition,
-    details: [describeCause(problem), describeConsequence(problem, nowMs)].flatMap((text) => (text ? toSentence(text) : [])),
-    advice: toInstructions(chooseAdvice(problem, nowMs)),
+    details: [describeCause(problem), describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
+      text ? toSentence(text) : [],
+    ),
+    advice: toInstructions(addRetryAdvice(chooseAdvice(problem, nowMs), problem)),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
 }
@@ -56,7 +58,7 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
       if (facts.code === 'certificate.failed') return ['was not renewed', 'none'];
       if (facts.isUnchanged === true) return ['was not patched', 'none'];
       if (facts.code === 'hook.failed' && facts.rollback === undefined) return ['has a hook that failed', 'none'];
-      return [worksAfterRollback(problem) ? 'was rolled back and works' : 'has an update that did not succeed', 'none'];
+      return [describeFailedUpdate(problem), 'none'];
     case 'doubt':
       return [`may be broken after its ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
     case 'unpatched':
@@ -70,6 +72,13 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
     case 'copy':
       return ['has a snapshot or backup that was not deleted', 'none'];
   }
+}
+
+function describeFailedUpdate(problem: MachineProblem): string {
+  const { isTakenBack, missingFix } = problem.facts ?? {};
+  const lack = missingFix?.isCertain === true ? ', but lacks security fixes' : '';
+  if (isTakenBack === true) return `was rolled back on request${lack}`;
+  return worksAfterRollback(problem) ? `was rolled back and works${lack}` : 'has an update that did not succeed';
 }
 
 function judgeDamage(problem: MachineProblem): readonly [string, Urgency] {
@@ -115,6 +124,11 @@ function quote(evidence: string): string {
   return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}…$/, '…');
 }
 
+function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
+  if (missingFix === undefined) return undefined;
+  return `a security fix ${missingFix.isCertain ? 'has' : 'may have'} been missing since ${formatPastDate(missingFix.sinceMs, nowMs)}`;
+}
+
 function describeConsequence({ kind, evidence, facts = {} }: MachineProblem, nowMs: number): string | undefined {
   const { code, rollback, isSaved, isSavePartial, setback } = facts;
   const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
@@ -128,7 +142,8 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const { machine, vmid, kind, steps, facts = {} } = problem;
   const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
   if (worksAfterRollback(problem) && facts.setback === undefined) {
-    if ((facts.rollback?.updateCount ?? 0) < 2) return [{ text: 'nothing needs doing now. For the details, run', command: showAll }];
+    if ((facts.rollback?.updateCount ?? 0) < 2)
+      return facts.missingFix === undefined ? [{ text: 'for the details, run', command: showAll }] : [];
     const text = 'if you know which package broke it, name it, so that the rest is installed';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }];
   }
@@ -139,6 +154,26 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
   return first;
+}
+
+/** Says what becomes of a missing fix. A machine that is damaged needs its repair first. */
+function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem): readonly AdviceStep[] {
+  const { machine, vmid, kind, facts: { missingFix, isTakenBack } = {} } = problem;
+  if (missingFix === undefined || kind === 'damage' || kind === 'worse') return advice;
+  const target = vmid ?? posixQuote(machine);
+  switch (missingFix.obstacle) {
+    case 'rejection': {
+      const next = 'runs will try the next version';
+      if (isTakenBack === true) return [...advice, { text: `otherwise, ${next}` }];
+      if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps];
+      return [...advice, { text: `${next}. To let them try this one again, run`, command: `proxroll reject --lift --machine ${target}` }];
+    }
+    case 'problem':
+      if (advice.length > 0) return [...advice, { text: 'scheduled runs keep trying' }];
+      return [{ text: 'scheduled runs keep trying. To try now, run', command: `proxroll run ${target}` }];
+    case 'other':
+      return advice.length > 0 ? advice : missingFix.steps;
+  }
 }
 
 /** Going back helps only against the update's own damage, and only if it has not just been tried. */

@@ -45,6 +45,7 @@ test('repairs a broken guest after a confirmation, ends its damage and reports t
   const status = await call('status --verbose');
   assert.doesNotMatch(status, /needs repair/);
   assert.match(status, /Open problem.*lacks security fixes since a requested rollback of libexpat1/);
+  assert.match(await call('status'), /wiki was rolled back on request/);
   assert.match(await call('rollback wiki --yes', 3), /has already been taken back/);
   await site.passNights();
   assert.equal(hasUpdate(), false);

@@ -15,6 +15,8 @@ import {
   type AlertObservation,
 } from '../../../notifications/news-and-reminders.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
+import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
+import { addMissingFixes } from '../../../model/inventory/missing-fixes.ts';
 import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
 import type { Clock } from '../../../ports/clock.ts';
@@ -88,7 +90,8 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
       const { current, covers, defersEnds = false } = observation;
       let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
       const claim = async (): Promise<void> => {
-        const all = [...current, ...listMachineAlerts((await readMachines(store)).problems)];
+        const verdicts = await readExposureVerdicts(store).catch(fallBackTo([]));
+        const all = [...current, ...listMachineAlerts(addMissingFixes((await readMachines(store)).problems, verdicts))];
         changes = { ...changes, begun: all.filter(({ isUnwatched }) => isUnwatched !== true) };
         const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
         const { state, ...found } = compareAlerts(

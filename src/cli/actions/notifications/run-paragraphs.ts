@@ -4,9 +4,12 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { hasRunFailures } from '../../../engine/outcome/outcome.ts';
 import { awaitsLateNode } from '../../../engine/paused-runs/returned-node.ts';
 import { applyRunToRecords } from '../../../engine/records/apply-run.ts';
+import { describePausedRun } from '../../../engine/paused-runs/holding-run.ts';
+import { listUnfinishedRuns } from '../../../engine/stored-runs/stored-runs.ts';
+import type { Paragraph } from '../../../model/notifications/paragraph.ts';
 import type { NotificationMessage } from '../../../model/notifications/message.ts';
 import { listOpenProblems } from '../../../model/records/open-problems.ts';
-import { describePause } from '../../../notifications/plain/pause.ts';
+import { describeEarlierPause, describePause } from '../../../notifications/plain/pause.ts';
 import { groupStatements, stateProblems } from '../../../notifications/plain/problems.ts';
 import { describeResult } from '../../../notifications/plain/result.ts';
 import type { AlarmLog } from './alarm-log.ts';
@@ -26,7 +29,16 @@ export async function addResultParagraphs(
   alarms: AlarmLog,
   runtime: Runtime | undefined,
 ): Promise<NotificationMessage> {
-  const result = describeResult(state, (await alarms.readMachines()).problems);
+  const result = describeResult(state, (await alarms.readMachines()).problems, runtime && (await describeOtherRuns(runtime, state)));
   const week = runtime && (await readWeekSummary(runtime, state));
   return { ...message, plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }] };
+}
+
+async function describeOtherRuns({ ports }: Runtime, { run }: RunState): Promise<readonly Paragraph[]> {
+  try {
+    const runs = await listUnfinishedRuns(ports.store);
+    return runs.filter((other) => other.run !== run && describePausedRun(other)?.waitsFor === 'operator').map(describeEarlierPause);
+  } catch (error) {
+    return [{ level: 'minor', headline: `The earlier runs could not be read (${String(error)})` }];
+  }
 }
