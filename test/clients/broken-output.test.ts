@@ -20,7 +20,7 @@ const mayBeSilent = new Set([
   ...['bootEndingsQuery', 'bootKernelsQuery'],
   ...['unlockedDatasetsQuery', 'unlockedItemsQuery', 'containerUnlockedItemsQuery'],
   ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
-  ...['pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
+  ...['dnfSecurityAdvisoriesQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',

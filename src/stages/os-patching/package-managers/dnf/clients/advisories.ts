@@ -1,6 +1,6 @@
 /** Lists the versions that fix a security advisory. Source: seen with dnf 4.14, and advisory_list.cpp of dnf 5. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../../clients/core/command.ts';
-import { nonEmptyLines, textQuery, type Query } from '../../../../../clients/core/query.ts';
+import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query } from '../../../../../clients/core/query.ts';
 import type { SecurityFix } from '../../../../../model/cves/security-fixes.ts';
 import { isValidPackageChange } from '../../../../../model/text/untrusted-text.ts';
 
@@ -12,11 +12,16 @@ const options = ['-q', '--setopt=color=never', '--setopt=disable_excludes=all,*'
 /** It covers older and newer versions of the installed packages, even locked ones. dnf 4 and 5 have the package in different columns. */
 export const dnfSecurityAdvisoriesQuery: Query<readonly SecurityFix[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', ...options, 'updateinfo', 'list', '--all', '--security'),
-  (text) =>
-    nonEmptyLines(text)
+  (text, source) => {
+    const fixes = nonEmptyLines(text)
       .flatMap((line) => line.split(/\s+/, 8))
       .flatMap((word) => {
         const [, name = '', epoch = '0:', version = ''] = packagePattern.exec(word) ?? [];
         return isValidPackageChange({ name, to: version }) ? { name, version: `${epoch}${version}` } : [];
-      }),
+      });
+    // Without advisories, dnf prints at most the heading of its table.
+    if (fixes.length === 0 && nonEmptyLines(text).some((line) => !/^Name\s+Type\s/.test(line)))
+      throw createUnparsableOutputError(source, 'the advisories', text);
+    return fixes;
+  },
 );
