@@ -60,16 +60,10 @@
 #  policy: {}
 
 #   Guests to patch, by selector: `{type:ct: {snapshot: true}, 110: dns1, tag:frozen: false}`. `true` or any
-#   setting selects them, including guests created later. `false` excludes them unless a more specific entry
-#   selects them, and `never` excludes them in any case. An entry that selects a VMID needs the name too,
-#   because VMIDs get reused; `proxroll guests` prints the lines to paste. With `snapshot: true` a guest gets a
-#   snapshot first and is rolled back, within 30 minutes of it, if its services do not come back. That discards
-#   the data written since; `snapshot: keep` leaves the rollback to you, and `snapshot: if-possible` also
-#   patches guests that cannot have one. With `backup: STORAGE`, a guest that gets no snapshot is backed up to
-#   that storage first. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `update`
-#   is a shell command that updates the application in every run, or a shipped recipe such as `recipe:pihole`.
-#   With `upgrade: command`, only that command updates the guest. `110: {name: dns1, ssh: USER@ADDRESS}` is for
-#   a VM without a guest agent. See `docs/guest-updates.md`.
+#   setting selects them, including guests created later, and `false` or `never` excludes them.
+#   `proxroll guests` prints lines to paste. With `snapshot: true`, a guest that its update breaks is rolled
+#   back, which discards up to 30 minutes of its data. `snapshot: keep` leaves that to you. Further settings
+#   include `backup`, `checks` and `update`. See `docs/guest-updates.md`.
 #   (mapping to a value in one of several formats)
 #  patch: {}
 
@@ -250,8 +244,9 @@
 
 # Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the versions and
 # disruptions of the plan that was approved with `proxroll approve`. Newer versions wait for the next plan,
-# unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. If patching
-# the nodes would need a further restart or shutdown, nothing starts and you are notified.
+# unless `on_repository_change` is `continue`. Further work on a guest or another machine waits too. So does the
+# reboot of a node that would interrupt a further guest. If a further node would be patched or rebooted, or a
+# hook has changed, nothing starts and you are notified.
 # (one of any-plan, approved-plans)
 #timer: any-plan
 
