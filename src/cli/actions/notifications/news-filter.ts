@@ -72,7 +72,10 @@ export function createNewsFilter({
     const covers = (alert: Alert): boolean =>
       observation.covers(alert) || (alert.schedule !== undefined && !existing.includes(alert.schedule));
     const changes = await alarms.claimAlerts({ ...observation, covers }, clock);
-    const reminders = omitSecondAccounts(await recheckReminders(changes.reminders, observation.current, recheck));
+    // A schedule with a new reason for not starting gets its own message at this very moment.
+    const refused = changes.begun.filter(({ source }) => source === 'start').map(({ schedule }) => schedule);
+    const due = changes.reminders.filter(({ source, schedule }) => source !== 'start' || !refused.includes(schedule));
+    const reminders = omitSecondAccounts(await recheckReminders(due, observation.current, recheck));
     return { ...changes, reminders, waitingMachines: reminders.length === 0 ? [] : await alarms.claimWaitingMachines(reminders, clock) };
   };
   const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, { reminders, waitingMachines = [], ...changes }: Changes) => [

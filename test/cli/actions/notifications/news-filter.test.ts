@@ -390,6 +390,13 @@ test('keeps a node that is known to be unfinished in the subject of a result', a
   assert.deepEqual([await site.finish(state), await site.finish(state)], [['warning: pve2 has work left'], ['info: pve2 has work left']]);
 });
 
+test('sends no reminder of a schedule together with its new refusal', async () => {
+  const site = new Site();
+  await site.refuse(['missed']);
+  await site.clock.pass(7 * dayMs);
+  assert.deepEqual(await site.refuse(['missed', 'missed/daily 03:00']), error);
+});
+
 test('forgets the refusal of a schedule that was removed', async () => {
   const site = new Site();
   await site.refuse(['a']);
