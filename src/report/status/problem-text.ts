@@ -187,7 +187,10 @@ function isWayBackBest(problem: MachineProblem): boolean {
 
 /** Returns true if a refresh has confirmed the damage of a failed update, and no command is known that repairs it. */
 function hasNoRepair({ kind, evidence, steps, facts }: MachineProblem): boolean {
-  return kind === 'damage' && evidence !== undefined && facts?.code === 'upgrade.failed' && steps[0]?.command === undefined;
+  const command = steps[0]?.command;
+  // Another run only repeats the update that has done the damage.
+  const isRepair = command !== undefined && !command.startsWith('proxroll run');
+  return kind === 'damage' && evidence !== undefined && facts?.code === 'upgrade.failed' && !isRepair;
 }
 
 function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
