@@ -23,7 +23,7 @@ export function punctuate(text: string): string {
 }
 
 export function toSentence(text: string): string {
-  return `${capitalize(punctuate(text))}${/[.!?…]$/.test(text) ? '' : '.'}`;
+  return `${capitalize(punctuate(text))}${/[.!?\u2026]$/.test(text) ? '' : '.'}`;
 }
 
 export function toInstructions(steps: readonly AdviceStep[]): readonly AdviceStep[] {

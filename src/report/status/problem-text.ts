@@ -121,7 +121,7 @@ function quoteFirstSymptom(evidence: string): string {
 }
 
 function quote(evidence: string): string {
-  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}…$/, '…');
+  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
 }
 
 function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
