@@ -61,10 +61,10 @@ a2enconf a2enmod abandon abandoned able abort aborted about above abrupt absence
 accepted accepting accepts access according account accuracysec acquire across action actions activate activating activation
 active active+clean activeentertimestamp activestate actual actually add added added-hook added-steps added-work addext adding
 addition addr address addresses adds admin administrator admission admit admit-guests admitted adopt adopted adoption advance
-advanced advice advises affect affected affinity after after-context after-cut after-nodes after-service after-web-server
-after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts alarm alert alertmanager
-alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for alertname alerts all
-all-except alloc allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
+advanced advice advises advisories affect affected affinity after after-context after-cut after-nodes after-service
+after-web-server after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts alarm alert
+alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for alertname
+alerts all all-except alloc allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
 allowunauthenticated alone alongside alpine already already-rolled-back already-there alrm also alter alternative although always
 ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
 ansi_colors_disabled answer answered answering answers any any-plan anything anyway aof apache apart api api.err.devicebusy
