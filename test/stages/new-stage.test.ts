@@ -44,7 +44,7 @@ test('continues after a machine fails, and names that machine in every output', 
   const outputOf = async (...argv: string[]) => (await service.calls(argv)).out;
   assert.match(
     await outputOf('status', '--verbose'),
-    /attic: update failed.*\n +seen: it does not light \(it is dark\)\n +next: look at attic$[^]*^ {2}attic +failed/m,
+    /attic: update failed.*\n +seen: attic does not light \(it is dark\)\n +next: look at attic$[^]*^ {2}attic +failed/m,
   );
   assert.match(await outputOf('report'), /^Not done\n {2}attic +attic does not light/m);
   assert.match(await outputOf('metrics'), /^proxroll_machine_failed\{stage="lamps",machine="attic",cluster="\w+"\} 1$/m);
