@@ -32,7 +32,17 @@ export type TurnResult = (typeof turnResults)[number];
  * - `copy`: a snapshot or backup that proxroll has made cannot be deleted.
  * - `overdue`: a security fix should be in use by now, and none of the above says why it is not. No record holds this kind.
  */
-export const problemKinds = ['damage', 'worse', 'failure', 'doubt', 'unpatched', 'possibly-worse', 'repository', 'copy', 'overdue'] as const;
+export const problemKinds = [
+  'damage',
+  'worse',
+  'failure',
+  'doubt',
+  'unpatched',
+  'possibly-worse',
+  'repository',
+  'copy',
+  'overdue',
+] as const;
 export type ProblemKind = (typeof problemKinds)[number];
 
 export const patchDatesSchema = z.object({
