@@ -14,6 +14,7 @@ import { buildMachineStatusRows, listEvacuationMoves, listMachineOutcomes, type 
 import { truncateToWidth, wrapSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
 import { formatEstimatedRunEndTime, computeRunProgress, formatRunProgress, formatCurrentRunActivity } from './progress.ts';
 import {
+  listRepairedGuests,
   listGuestsStoppedByRun,
   formatRunHeadline,
   formatPauseDetails,
@@ -212,7 +213,7 @@ export function formatSystemdStatusLine(state: RunState): string {
         : others.length === 0
           ? `; ${first.node}: ${formatStepName(first.kind)} (${first.why})`
           : `; ${formatStepName(first.kind)} on ${[...new Set([first, ...others].map(({ node }) => node))].join(', ')}`;
-  return truncateToWidth(toSingleLine(`${formatRunOutcome(state)}${more}`), maxStatusLineWidth);
+  return truncateToWidth(toSingleLine(`${formatRunOutcome(state, listRepairedGuests(state))}${more}`), maxStatusLineWidth);
 }
 
 /** Builds the output of `proxroll status --json`. */
