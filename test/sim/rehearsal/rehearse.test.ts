@@ -161,13 +161,17 @@ test('replays a scenario that takes two weeks to its end', async () => {
 });
 
 /** This rehearsal runs once and is shared by the tests below. */
-const threeNodesFailing = prepareCopy(threeNodeWorld).then(async (setup) => ({
-  stand: setup,
-  report: await runRehearsal(setup, { ...noFault, everySingleFault: true }),
-}));
+const rehearseThreeNodesFailing = () =>
+  prepareCopy(threeNodeWorld).then(async (setup) => ({
+    stand: setup,
+    report: await runRehearsal(setup, { ...noFault, everySingleFault: true }),
+  }));
+let threeNodesFailing: ReturnType<typeof rehearseThreeNodesFailing> | undefined;
+/** The rehearsals start on first use, because they would otherwise run during the tests of other files. */
+const getThreeNodesFailing = () => (threeNodesFailing ??= rehearseThreeNodesFailing());
 
 test('every single fault lets the run pause, continue or stop with its node, and breaks no invariant', async () => {
-  const { singleFaults } = (await threeNodesFailing).report;
+  const { singleFaults } = (await getThreeNodesFailing()).report;
   const outcomes = singleFaults?.outcomes ?? [];
   assert.ok(outcomes.length > 70, `${outcomes.length} outcomes`);
   assert.deepEqual(
@@ -195,7 +199,7 @@ test('a fault in the single-fault table ends as it does in a full rehearsal', as
   const {
     stand: setup,
     report: { singleFaults },
-  } = await threeNodesFailing;
+  } = await getThreeNodesFailing();
   for (const words of [
     'pve2 down at upgrade',
     'pve2 boots-old-kernel',
@@ -213,7 +217,7 @@ test('lists the same guests as a full rehearsal when any node loses power', asyn
   const {
     stand: setup,
     report: { singleFaults },
-  } = await threeNodesFailing;
+  } = await getThreeNodesFailing();
   const cases: readonly (readonly [words: string, stop: readonly string[]])[] = [
     ['pve2 down at refresh', ['vm 102']],
     ['pve2 down at upgrade', []],
@@ -232,7 +236,7 @@ test('gives the same advice as a full rehearsal when apt stays locked', async ()
   const {
     stand: setup,
     report: { singleFaults },
-  } = await threeNodesFailing;
+  } = await getThreeNodesFailing();
   for (const words of ['apt locked on pve2 at fetch', 'apt locked on pve2 at upgrade']) {
     const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
     const { end: whole } = (await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed;
