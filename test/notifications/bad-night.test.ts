@@ -9,6 +9,7 @@ import { buildContainer, NightlySite, securityFix } from '../engine/records/nigh
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
 import { began, toRunState } from '../report/run-fixtures.ts';
+import { Repositories } from '../year/repositories.ts';
 
 const receiver = {
   name: 'phone',
@@ -136,4 +137,17 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   );
   assert.match(reminder.mail, /A security fix has been missing since 2 Mar\.[^]*proxroll reject --lift --machine 104/);
   assert.deepEqual(listPriorities(reminder.message), [3, 5, true, 4096]);
+});
+
+test('a guest that is still down heads a later result with its way back, but does not ring again', async () => {
+  const site = await passNight(
+    { 102: buildDoomedContainer('jellyfin'), 103: buildContainer('docker') },
+    'guests.patch: { type:ct: { snapshot: keep } }',
+  );
+  new Repositories(site.program.world).publishSecurityFix('sudo');
+  await site.program.calls(['run', 'docker', '--yes']);
+  await site.program.ends();
+  const { message, mail } = readLastMessage(site);
+  assert.match(mail, /^Still open from before: jellyfin is down[^]*\n {4}proxroll rollback 102 [^]*docker was patched/);
+  assert.notEqual(listPriorities(message)[0], 5);
 });

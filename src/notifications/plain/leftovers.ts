@@ -11,6 +11,8 @@ import { groupStatements, type MachineStatement } from './problems.ts';
 import { capitalize, punctuate } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 import { describeNodeLimit } from '../../model/run/node-limit.ts';
+import type { RichText } from '../../model/text/rich-text.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 
 export function describeStoppedGuests(state: RunState): readonly Paragraph[] {
   const titles = state.temporaryChanges.flatMap((change) =>
@@ -60,8 +62,10 @@ export function describeWarnings(state: RunState, explained: readonly string[] =
       const [{ subject, headline, advice, isPlanChange }] = group;
       const machines = group.map((warning) => warning.subject);
       const isRolledBack = wasRolledBack(subject, state);
-      // After an automatic rollback, the guest's problem has the better advice.
-      const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
+      // After an automatic rollback, the guest's problem has the better advice, and says what becomes of the update.
+      const isAutomatic = isRolledBack && state.guestRollback === undefined;
+      if (isAutomatic && explained.includes(subject) && offersRetry(advice)) return [];
+      const steps = isAutomatic ? '' : advice;
       const level = isRolledBack ? 'minor' : 'important';
       const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
         describeMachines(level, machines, one, many).map((lead) => ({ ...buildParagraph(level, '', details, steps), ...lead, machines }));
@@ -77,6 +81,10 @@ export function describeWarnings(state: RunState, explained: readonly string[] =
       return { ...buildParagraph(level, nameSubject(subject, headline), [], steps), machines };
     },
   );
+}
+
+function offersRetry(advice: RichText = ''): boolean {
+  return toAdviceSteps(advice).some(({ command = '' }) => command.startsWith('proxroll reject --lift '));
 }
 
 function isPredicate(clause: string): boolean {

@@ -70,18 +70,13 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
     }));
 }
 
-/** Names the problems that other messages explain. */
+/** These have had their own message, so none rings the phone again. What is down still comes before any success. */
 export function describeEarlierProblems(problems: readonly MachineProblem[], nowMs: number): readonly Paragraph[] {
-  const statements = stateProblems(problems, nowMs).map(({ machine, predicates }): MachineStatement => ({
-    machine,
-    predicates,
-    level: 'minor',
-  }));
-  return groupStatements(statements).map(({ level, headline, fullHeadline }, index, all) => ({
-    level,
+  return groupStatements(stateProblems(problems, nowMs)).map(({ level, headline, fullHeadline, machines: _machines, ...paragraph }) => ({
+    ...paragraph,
+    level: level === 'urgent' ? 'important' : 'minor',
     headline: `Still open from before: ${headline}`,
     ...(fullHeadline === undefined ? {} : { fullHeadline: `Still open from before: ${fullHeadline}` }),
-    advice: index === all.length - 1 ? statusAdvice : [],
   }));
 }
 

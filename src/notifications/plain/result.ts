@@ -14,7 +14,7 @@ import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../.
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { formatList } from '../../model/text/format.ts';
-import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, type RichText } from '../../model/text/rich-text.ts';
 import { formatDrainOutcome } from '../../report/status/drain-status.ts';
 import { buildMachineStatusRows } from '../../report/status/machine-rows.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
@@ -90,8 +90,8 @@ function describeEarlyEnd(state: RunState): readonly Paragraph[] {
   if (phase !== 'abandoned') return [];
   if (postponed !== undefined) {
     const { headline, evidence, advice } = postponed;
-    const details = [evidence, 'the timer will try the remaining work again'];
-    return [buildParagraph('important', `Patching was postponed, because ${headline}`, details, advice && rich`if this lasts, ${advice}`)];
+    const details = [evidence, 'the timer will try the remaining work again, so you need to act only if this lasts'];
+    return [buildParagraph('important', `Patching was postponed, because ${headline}`, details, advice)];
   }
   if (handover !== undefined) {
     const { node } = handover.rollback;

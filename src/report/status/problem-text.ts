@@ -143,8 +143,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
   if (worksAfterRollback(problem) && facts.setback === undefined) {
     if ((facts.rollback?.updateCount ?? 0) < 2)
-      return facts.missingFix === undefined ? [{ text: 'for the details, run', command: showAll }] : [];
-    const text = 'if you know which package broke it, name it, so that the rest is installed';
+      return facts.missingFix === undefined
+        ? [{ text: 'later runs leave that update out for now, so you need not act. For the details, run', command: showAll }]
+        : [];
+    const text = 'later runs look for the bad update by themselves. If you already know it, this saves them further rollbacks';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];

@@ -46,7 +46,8 @@ async function recheckPause({ ports }: Runtime, alert: Alert): Promise<Alert | u
   const run = describePausedRun(stored.state);
   if (run === undefined || paused === undefined) return undefined;
   const detail = `the reason on ${formatDateTime(paused.atMs)} was: ${paused.headline}`;
-  const plain = [describeLastingPause(stored.state, ports.clock.now(), awaitsLateNode(stored.state), getHoldUpAdvice(run))];
+  const advice = rich`to see what it needs first: ${cmd`proxroll status`}; ${getHoldUpAdvice(run)}`;
+  const plain = [describeLastingPause(stored.state, ports.clock.now(), awaitsLateNode(stored.state), advice)];
   return { ...alert, detail, plain, steps: toAdviceSteps(getHoldUpAdvice(run)) };
 }
 
