@@ -18,6 +18,8 @@ import { apkPinnedUpdatesQuery } from '../stages/os-patching/package-managers/ap
 import { dnfSecurityAdvisoriesQuery } from '../stages/os-patching/package-managers/dnf/clients/advisories.ts';
 import { rpmInstalledQuery } from '../stages/os-patching/package-managers/dnf/clients/rpm.ts';
 import { readKeptBackChanges } from './kept-back.ts';
+import { runningKernelQuery } from '../clients/linux/kernel/kernel.ts';
+import { apkInstalledQuery } from '../stages/os-patching/package-managers/apk/clients/apk.ts';
 
 export interface HiddenFixes {
   /** The fixes that anybody has installed lately. */
@@ -65,17 +67,29 @@ async function readAptFixes(hostShell: HostShell, available: PackageSet, isThoro
 }
 
 async function readApkFixes(hostShell: HostShell, { changes, withheld = [] }: PackageSet): Promise<QueryResult<HiddenFixes>> {
-  const { pinned, loaded } = await runQueries(hostShell, {
+  const { pinned, ...inUse } = await runQueries(hostShell, {
     pinned: optionalQuery(apkPinnedUpdatesQuery),
     loaded: optionalQuery(loadedFilesQuery),
+    kernel: optionalQuery(runningKernelQuery),
+    packages: optionalQuery(apkInstalledQuery),
   });
   // A constraint such as `nginx~1.28` allows some updates.
   const offered = new Set([...changes, ...withheld].map(({ name }) => name));
   return mapQueryResult(pinned, (updates) => ({
     installed: [],
     keptBack: updates.filter(({ name }) => !offered.has(name)),
-    replacedFiles: mapQueryResult(loaded, ({ replaced }) => replaced.filter((path) => !/^\/(opt|usr\/local)\//.test(path))),
+    replacedFiles: mapQueryResult(combineQueryResults(inUse), ({ loaded, kernel, packages }) => [
+      ...listReplacedKernel(kernel, packages),
+      ...loaded.replaced.filter((path) => !/^\/(opt|usr\/local)\//.test(path)),
+    ]),
   }));
+}
+
+/** The release `6.12.8-0-lts` comes from version `6.12.8-r0` of `linux-lts`, and an upgrade overwrites its image. */
+function listReplacedKernel(release: string, packages: readonly { readonly name: string; readonly version: string }[]): readonly string[] {
+  const [, upstream, build, flavour] = /^([\d.]+)-(\d+)-(\w+)$/.exec(release) ?? [];
+  const installed = packages.find(({ name }) => name === `linux-${flavour}`)?.version;
+  return installed !== undefined && compareVersions(installed, `${upstream}-r${build}`) > 0 ? [`/boot/vmlinuz-${flavour}`] : [];
 }
 
 /** Adds the old code that only the refresh looks for to the reasons that a run knows. */

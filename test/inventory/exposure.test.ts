@@ -169,3 +169,15 @@ test('the files of a machine are removed once two refreshes have missed it', asy
   program.world.guests.delete(program.world.guest(120));
   assert.deepEqual([await countFiles(), await countFiles()], [2, 0]);
 });
+
+test('an Alpine kernel that is installed but not booted needs a restart', async () => {
+  const program = await createProgram({ system: 'alpine' });
+  const system = getGuestSystem(program);
+  system.apt.installed.set('linux-virt', '6.12.10-r0');
+  const labels: string[] = [];
+  for (system.runningKernel of ['6.12.9-0-virt', '6.12.10-0-virt', '6.8.12-4-pve']) {
+    const row = await refreshRow(program);
+    labels.push(summarizeMachine(assessInventoryRow(row, program.clock.now()), undefined, program.clock.now()).label);
+  }
+  assert.deepEqual(labels, ['restart needed', 'up to date', 'up to date']);
+});
