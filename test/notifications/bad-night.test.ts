@@ -151,3 +151,15 @@ test('a guest that is still down heads a later result with its way back, but doe
   assert.match(mail, /^Still open from before: jellyfin is down[^]*\n {4}proxroll rollback 102 [^]*docker was patched/);
   assert.notEqual(listPriorities(message)[0], 5);
 });
+
+test('a later result does not repeat an obstacle that it has not checked', async () => {
+  const fileSystems = { '/': { totalBytes: 5e9, freeBytes: 1e8 } };
+  const site = await passNight(
+    { 101: buildContainer('pihole', { pending: [securityFix], fileSystems }), 103: buildContainer('docker') },
+    'guests.patch: { type:ct: { snapshot: keep } }',
+  );
+  new Repositories(site.program.world).publishSecurityFix('sudo');
+  await site.program.calls(['run', 'docker', '--yes']);
+  await site.program.ends();
+  assert.match(readLastMessage(site).mail, /Still open from before: pihole was not patched\. Scheduled runs keep trying\./);
+});

@@ -122,7 +122,7 @@ test('a refresh drops the advice to remove a node that has returned', async () =
   program.world.nodeCameUp('pve3');
   assert.equal(
     await refreshProblems(program),
-    'pve2: the timer had to skip its update or reboot, but nothing is in the way any more; wait for the timer, or patch it now: proxroll run --node pve2 --now',
+    'pve2: the timer had to skip its update or reboot, but nothing is in the way any more; its next scheduled run catches up; to do that now: proxroll run --node pve2 --now',
   );
 });
 

@@ -26,7 +26,7 @@ const partialLine = 'the rest was updated';
 
 /** These are the exit codes with which the Proxmox VE community scripts refuse an unattended update. Any other command may use them too. */
 const refusalsByExitCode: ReadonlyMap<number, string> = new Map([
-  [75, 'the update cannot run unattended now'],
+  [75, 'it cannot update for now, and later runs try again'],
   [113, 'too little CPU or memory'],
   [114, 'too little disk space'],
 ]);

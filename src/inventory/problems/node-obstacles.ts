@@ -34,7 +34,7 @@ export function recheckNodeObstacle(
     const now = findRemainingObstacle(title, checks, cluster, { ...applyRunSchedule(runtime.config, schedule), windows: [] });
     if (now === undefined) {
       const advice = toAdviceSteps(
-        rich`wait for the timer, or patch it now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
+        rich`its next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
       );
       return { ...work, brief: undefined, cause: endedCause, advice, obstacle: { checks } };
     }

@@ -13,6 +13,9 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 const maxMembers = 8;
 /** The owner needs no reminder of a problem that is younger than this. */
 const recentMs = 3 * 86_400_000;
+const recheckAdvice = [
+  { text: 'Scheduled runs keep trying. To see whether anything is still in the way, run', command: 'proxroll updates --refresh' },
+] as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
@@ -72,7 +75,16 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
 
 /** These have had their own message, so none rings the phone again. What is down still comes before any success. */
 export function describeEarlierProblems(problems: readonly MachineProblem[], nowMs: number): readonly Paragraph[] {
-  return groupStatements(stateProblems(problems, nowMs)).map(({ level, headline, fullHeadline, machines: _machines, ...paragraph }) => ({
+  // What kept a machine from an earlier run, such as an offline node, may be over by now.
+  const skips = stateProblems(
+    problems.filter(({ kind }) => kind === 'unpatched'),
+    nowMs,
+  ).map((skip) => ({ ...skip, details: [], advice: recheckAdvice }));
+  const others = stateProblems(
+    problems.filter(({ kind }) => kind !== 'unpatched'),
+    nowMs,
+  );
+  return groupStatements([...others, ...skips]).map(({ level, headline, fullHeadline, machines: _machines, ...paragraph }) => ({
     ...paragraph,
     level: level === 'urgent' ? 'important' : 'minor',
     headline: `Still open from before: ${headline}`,
