@@ -58,7 +58,7 @@ export const sourceWords: string = `
 /var/log/messages /var/log/pve/tasks/active /var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump
 /var/run/qemu-server /var/spool/cron/crontabs /var/tmp /version /vmlinuz /wait /wal /wiredtigerlog a a-z a-za-z a-za-z0-9 a-zd
 a2enconf a2enmod abandon abandoned able abort aborted about above abrupt absence absent accept accept_quorum_loss acceptable
-accepted accepting accepts access according account accuracysec acquire across action actions activate activating activation
+accepted accepting accepts access according account accuracysec acquire across act action actions activate activating activation
 active active+clean activeentertimestamp activestate actual actually add added added-hook added-steps added-work addext adding
 addition addr address addresses adds admin administrator admission admit admit-guests admitted adopt adopted adoption advance
 advanced advice advises advisories affect affected affinity after after-context after-cut after-nodes after-service
@@ -307,24 +307,24 @@ restarting restartingunits restarts restartsec restoration restore restored rest
 result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused retry_minutes
 retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused reverse review
 revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlse rlsf rm rmdir rng0 rocky role roles roll
-roll-back roll-back-and-start rollback rollback-guest rollback.failed rolled rolled-back rolling rolling-back rom romfile room
-root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes routine row row-only row.uuid rows
-rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline
-run.finished run.paused run.resumed running running-kernel running-machine running.known running.value runningkernel
+roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling rolling-back rom
+romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes routine row row-only
+row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began
+run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known running.value runningkernel
 runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety said sake
 samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state save_env saved saved-state
-saved_entry savedentry saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler
-schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type sealed search searched
-second seconds secret secret-store secrets section secure security security-fix security-fixes security-updates sed see seems seen
-sees select selected selects self-signed selinux send sendmessage sends sent separate separately series serve served server
-serverauth servers serves servfail service service-files service-type service.d service.killed services serving session sessions
-set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid setting settings settled setup setuptools several
-severity sf sh sha-1 sha-224 sha256 sha256sum shamir share shared shares shell shellerror shift shipped short shortens shortly
-should show show-error show-keys show-user showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown
-shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing
-signs sigterm silence silenced silences silent similar simulate simulated since sincems single site site-packages site-wide sites
-six size sizes skip skipped skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small
-smaller_pgp_num smallest smallstep smart-passed smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot
+saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job
+scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type sealed search
+searched second seconds secret secret-store secrets section secure security security-fix security-fixes security-updates sed see
+seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate separately series serve served
+server serverauth servers serves servfail service service-files service-type service.d service.killed services serving session
+sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid setting settings settled setup setuptools
+several severity sf sh sha-1 sha-224 sha256 sha256sum shamir share shared shares shell shellerror shift shipped short shortens
+shortly should show show-error show-keys show-user showformat showhold showmanual shown shows shrink shut shut-down shut-guests
+shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by
+signing signs sigterm silence silenced silences silent similar simulate simulated since sincems single site site-packages
+site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest
+slowly small smaller_pgp_num smallest smallstep smart-passed smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot
 snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft
 soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source
 source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest
