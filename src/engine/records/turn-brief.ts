@@ -38,7 +38,7 @@ function describeSkippedReboot({ headline, evidence, stuckGuests = [] }: NodeLim
     headline: `its reboot was skipped, because ${headline}`,
     ...omitUndefined({
       evidence: evidence || undefined,
-      setback: stuckGuests.length === 0 ? undefined : `to get past that, shut ${guests} down yourself before the next run`,
+      setback: stuckGuests.length === 0 ? undefined : `one way past that is to shut ${guests} down yourself before the next run`,
     }),
   };
 }
