@@ -38,11 +38,9 @@ for (const ending of ['started', 'accepted'])
     assert.deepEqual(await passNight('04-05'), { down: [120], problems: ['vm 120 (win) damage', 'pve2 unpatched'] });
     assert.equal(listMessages().at(-1), 'problems error');
     assert.match(await site.type('status --verbose'), /^6: Open problem of vm 120 \(win\): needs repair.*start it, on pve2: qm start 120/);
-    assert.deepEqual(await passNight('04-06'), { down: ['pve2'], problems: ['vm 120 (win) damage'] });
-    assert.equal(program.world.guest(120).status, 'stopped');
-    if (ending === 'started') await program.clock.drive(program.world.execute(program.world.node('pve2'), ['qm', 'start', '120']));
-    await site.advanceTo('04-06 08:00');
-    await site.type(ending === 'started' ? 'updates --refresh' : 'updates 120 --accept');
+    assert.deepEqual(await passNight('04-06'), { down: ['pve2'], problems: ending === 'started' ? [] : ['vm 120 (win) damage'] });
+    assert.equal(program.world.guest(120).status, ending === 'started' ? 'running' : 'stopped');
+    if (ending === 'accepted') await site.type('updates 120 --accept');
     assert.match(await site.type('status'), /^0: /);
   });
 
