@@ -161,5 +161,5 @@ test('a later result does not repeat an obstacle that it has not checked', async
   new Repositories(site.program.world).publishSecurityFix('sudo');
   await site.program.calls(['run', 'docker', '--yes']);
   await site.program.ends();
-  assert.match(readLastMessage(site).mail, /Still open from before: pihole was not patched\. Scheduled runs keep trying\./);
+  assert.match(readLastMessage(site).mail, /Still open from before: pihole was not patched\. To see whether anything is still in the way/);
 });

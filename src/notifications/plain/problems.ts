@@ -13,9 +13,7 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 const maxMembers = 8;
 /** The owner needs no reminder of a problem that is younger than this. */
 const recentMs = 3 * 86_400_000;
-const recheckAdvice = [
-  { text: 'Scheduled runs keep trying. To see whether anything is still in the way, run', command: 'proxroll updates --refresh' },
-] as const;
+const recheckAdvice = [{ text: 'To see whether anything is still in the way, run', command: 'proxroll updates --refresh' }] as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
