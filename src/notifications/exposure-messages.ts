@@ -57,7 +57,7 @@ function nameMachines(titles: readonly string[], singular: string, plural: strin
   return { level: 'important', ...short };
 }
 
-/** Whoever gets the warnings of a run's result gets these messages too. */
+/** These messages go to the same receivers as the warnings of a run's result. */
 function buildMessage(origin: Origin, paragraph: Paragraph, facts: NotificationMessage['facts']): NotificationMessage {
   const { headline: outcome, details = [], advice = [] } = paragraph;
   const text = joinText([...details, ...advice.map((step) => formatAdviceLine([step]))], '\n');

@@ -116,7 +116,7 @@ export function markAsReminded(
 }
 
 /**
- * Finds the guests that have appeared without an entry. One that is stopped is judged once it runs. A site that patches no guests is not told.
+ * Finds new guests without an entry. A stopped guest is checked once it runs. A site that patches no guests is not notified.
  *
  * @param before - It is missing at the first refresh, whose guests are not new.
  */

@@ -104,7 +104,7 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
 
   const ownHoldEndMs = row.hold === undefined ? -Infinity : (row.hold.untilMs ?? Infinity);
   const choice = findChoice(exposure);
-  // Whoever gives a machine's hold an end has not forgotten that machine.
+  // A hold with an end date suppresses the machine's reminders, because it cannot be forgotten.
   if (choice !== undefined) return excuse(nowMs < ownHoldEndMs && ownHoldEndMs < Infinity ? 'row-only' : 'choice', choice);
   if (ownHoldEndMs === Infinity) return excuse('choice', 'machine-hold');
   const activeHolds = clusterHolds.filter((hold) => isDuring(hold, nowMs));

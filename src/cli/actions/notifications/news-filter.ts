@@ -35,7 +35,7 @@ export interface NewsFilter {
   filterRefusal(message: NotificationMessage, source: 'start' | 'pause' | 'notice', keys: readonly string[]): Messages;
   /** A retry that has changed nothing, and ends for the same cause as before, is no news. */
   filterPostponement(message: NotificationMessage, state: RunState, delivery: 'due' | 'if-news'): Messages;
-  /** @param delivery - An `unfiltered` result keeps its severity. One that somebody is waiting for is `due` even without news. */
+  /** @param delivery - An `unfiltered` result keeps its severity. A `due` result is expected, so it is sent even without news. */
   filterResult(message: NotificationMessage, state: RunState, delivery: 'unfiltered' | 'due' | 'if-news'): Messages;
   listProblemMessages(origin: Pick<NotificationMessage, 'cluster' | 'host'>): Messages;
 }
