@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { configSchema } from '../../src/config/schema.ts';
 import { getPushPriority, formatPlainTextBody, formatNotificationSubject } from '../../src/model/notifications/message.ts';
 import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
-import { buildRunBlockedNotification, buildNodeDownNotification } from '../../src/notifications/run-messages.ts';
+import { buildNodeDownNotification } from '../../src/notifications/run-messages.ts';
 import { buildEmail } from '../../src/notifications/email.ts';
 import { createSimDiscord, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { buildMessages } from './message-fixtures.ts';
@@ -12,6 +12,7 @@ import { buildNotificationRequest } from '../../src/notifications/delivery.ts';
 import { getHeadline, toReadableNotification } from '../../src/model/notifications/layout.ts';
 import { describePause } from '../../src/notifications/plain/pause.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
+import { buildRunBlockedNotification } from '../../src/notifications/blocked-messages.ts';
 
 function received(reported: readonly TimedEvent[]): readonly string[] {
   return buildMessages(reported).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);

@@ -9,17 +9,7 @@ import { describePausedRun, listScheduleNames } from '../../engine/paused-runs/h
 import { holdsUpSchedule } from '../../engine/paused-runs/reservations.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isScheduleHeldUp } from '../../model/schedules/schedule-status.ts';
-import {
-  buildMissedStartNotification,
-  addHeldUpSchedules,
-  buildHeldUpByWindowNotification,
-  buildRunBlockedNotification,
-  buildRunFailedNotification,
-  buildJournalEventNotification,
-  buildNodeReturnedNotification,
-  buildStillPausedNotification,
-  listJournaledAlarms,
-} from '../../notifications/run-messages.ts';
+import { buildJournalEventNotification, listJournaledAlarms } from '../../notifications/run-messages.ts';
 import { addNotificationLinks } from '../../notifications/message-facts.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
@@ -38,6 +28,15 @@ import { addNextAttempt, addNextAttemptAfterRun, listHeldRunMessages } from './n
 import { addPauseParagraphs, addResultParagraphs } from './notifications/run-paragraphs.ts';
 import { awaitsLateNode } from '../../engine/paused-runs/returned-node.ts';
 import { addWaitingMachines, buildExposureNotifications } from '../../notifications/exposure-messages.ts';
+import {
+  buildRunBlockedNotification,
+  buildMissedStartNotification,
+  addHeldUpSchedules,
+  buildHeldUpByWindowNotification,
+  buildStillPausedNotification,
+  buildNodeReturnedNotification,
+} from '../../notifications/blocked-messages.ts';
+import { buildRunFailedNotification } from '../../notifications/failure-message.ts';
 
 /** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
