@@ -52,7 +52,12 @@ const rolledBack: readonly (readonly [string, Trial, RegExp])[] = [
   ['a database on ZFS is backed up', {}, /pct restore NEW_VMID usb:backup\/\S+ --storage tank; pct set .*; pct mount NEW_VMID/],
   ['an idle database is backed up', { inside: 'database-files: [{ path: /srv/shop.db, age: 2h }]' }, /pct restore NEW_VMID/],
   ['an idle database needs no backup', { inside: 'database-files: [{ path: /srv/a.db, age: 2h }]', patch: withoutBackup }, /not saved/],
-  ['a guest without a database gets no backup', { inside: '' }, /not saved, because it has written to no database file/],
+  ['a guest without a database is backed up too', { inside: '' }, /pct restore NEW_VMID/],
+  [
+    'a guest without a database does not depend on its backup',
+    { inside: '', fault: `{ when: ${step('snapshot')} done, guest: 120, next-backup: hangs }` },
+    /not saved, because its backup did not finish within 10/,
+  ],
   ['an unreadable guest had no database', { inside: '', patch: withoutBackup, fault: unreadable }, /not saved/],
   ['its own entry waives the save', { patch: 'shop: { snapshot: true }' }, /not saved, because .* has no backup setting/],
   [

@@ -16,7 +16,7 @@ const protectionComment = [
   '# if-possible: a guest that its update breaks is rolled back to a snapshot automatically.',
   '#   A rollback discards all data written since that snapshot, up to 30 minutes.',
   '# keep: the rollback is left to you. Choose it for any guest whose data you cannot lose.',
-  '# backup: used only if a snapshot is impossible, and never restored automatically.',
+  '# backup: used without a snapshot, or before a rollback on ZFS; never restored automatically.',
 ];
 
 /** Gives each guest its own line, so that the reader can pick some. */

@@ -22,23 +22,20 @@ export function canRollBackPastSnapshot(plugin: string, hasVolumeChains: boolean
 export type DatabaseActivity =
   /** The guest has written to a database since its snapshot, or cannot say. */
   | { readonly kind: 'written'; readonly evidence: string }
-  /** It has not, but a write may still arrive before it has shut down. */
-  | { readonly kind: 'idle' }
-  | { readonly kind: 'none' };
+  /** It has not. It is still saved if it can be, because it may have written other files. */
+  | { readonly kind: 'idle' };
 
 export type SaveDecision =
   | { readonly allowed: true; readonly save: RollbackSave; readonly isRequired: boolean }
   | { readonly allowed: false; readonly why: string };
 
-/** @param isWaived - True if the guest's own entry asks for the rollback. It is still saved if it can be. */
-export function decideAutomaticSave(possible: RollbackSave, databases: DatabaseActivity, isWaived: boolean): SaveDecision {
-  if (possible.kind !== 'snapshot' && databases.kind === 'none')
-    return { allowed: true, save: { kind: 'none', why: 'it has written to no database file' }, isRequired: false };
+/** @param databases - Is `waived` if the guest's own entry asks for the rollback. It is still saved if it can be. */
+export function decideAutomaticSave(possible: RollbackSave, databases: DatabaseActivity | 'waived'): SaveDecision {
   const isTooSlow = possible.kind === 'backup' && (possible.usuallyS ?? 0) * 1000 > maxAutomaticSaveMs;
   const save: RollbackSave = isTooSlow
     ? { kind: 'none', why: `its backup would take more than ${formatDuration(maxAutomaticSaveMs)}` }
     : possible;
-  if (isWaived || databases.kind !== 'written') return { allowed: true, save, isRequired: false };
+  if (databases === 'waived' || databases.kind !== 'written') return { allowed: true, save, isRequired: false };
   const gap = findSaveGap(save);
   return gap === undefined
     ? { allowed: true, save, isRequired: true }

@@ -18,16 +18,9 @@ test('a second snapshot needs a storage that can roll back past it', () => {
 });
 
 test('a save is required only for written databases, and not with a waiver', () => {
-  assert.deepEqual(decideAutomaticSave(backup, written, false), { allowed: true, save: backup, isRequired: true });
-  assert.deepEqual(decideAutomaticSave(backup, written, true), { allowed: true, save: backup, isRequired: false });
-  assert.deepEqual(decideAutomaticSave(backup, { kind: 'idle' }, false), { allowed: true, save: backup, isRequired: false });
-});
-
-test('a guest without a database gets a second snapshot, but no backup', () => {
-  const optional = { allowed: true, isRequired: false };
-  assert.deepEqual(decideAutomaticSave({ kind: 'snapshot' }, { kind: 'none' }, false), { ...optional, save: { kind: 'snapshot' } });
-  const save = { kind: 'none', why: 'it has written to no database file' };
-  assert.deepEqual(decideAutomaticSave(backup, { kind: 'none' }, false), { ...optional, save });
+  assert.deepEqual(decideAutomaticSave(backup, written), { allowed: true, save: backup, isRequired: true });
+  assert.deepEqual(decideAutomaticSave(backup, 'waived'), { allowed: true, save: backup, isRequired: false });
+  assert.deepEqual(decideAutomaticSave(backup, { kind: 'idle' }), { allowed: true, save: backup, isRequired: false });
 });
 
 for (const [save, why] of [
@@ -37,8 +30,8 @@ for (const [save, why] of [
 ] as const)
   test(`a written database prevents the rollback if ${why}`, () => {
     const refusal = { allowed: false, why: `it has written to /a.db, and that cannot be saved because ${why}` };
-    assert.deepEqual(decideAutomaticSave(save, written, false), refusal);
-    assert.equal(decideAutomaticSave(save, written, true).allowed, true);
+    assert.deepEqual(decideAutomaticSave(save, written), refusal);
+    assert.equal(decideAutomaticSave(save, 'waived').allowed, true);
   });
 
 test('estimates a backup by its data', () => assert.equal(estimateBackupS(2001 * mib), 11));

@@ -54,10 +54,10 @@ async function decideSave(step: MachineStep, context: RunContext): Promise<StepC
   const guest = findGuest(cluster, step.guest?.vmid);
   if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
   const possible = await planRollbackSave(guest, getPlannedSettings(step, context), cluster, context.runtime);
-  const isWaived = isRollbackSetByOwnEntry(step, context);
-  // The search for databases takes time, and could not change this outcome.
-  if (isWaived && possible.kind !== 'backup') return { ...possible, isRequired: false };
-  const decision = decideAutomaticSave(possible, await readDatabaseActivity(step, getSnapshotAgeMs(step, context) ?? 0, context), isWaived);
+  const databases = isRollbackSetByOwnEntry(step, context)
+    ? 'waived'
+    : await readDatabaseActivity(step, getSnapshotAgeMs(step, context) ?? 0, context);
+  const decision = decideAutomaticSave(possible, databases);
   if (!decision.allowed) throw createRollbackRefusal(step, decision.why, context);
   return { ...decision.save, isRequired: decision.isRequired };
 }

@@ -15,10 +15,8 @@ const inUseMinutes = 31 * 24 * 60;
 
 /** @param sinceMs - The age of the snapshot. The guest's own clock measures it, so that clock may be wrong. */
 export async function readDatabaseActivity(step: MachineStep, sinceMs: number, context: RunContext): Promise<DatabaseActivity> {
-  const inUse = await findWrittenDatabases(step, inUseMinutes, context);
-  if (inUse.known && inUse.value.length === 0) return { kind: 'none' };
-  // The margin covers the first search.
-  const written = inUse.known ? await findWrittenDatabases(step, Math.ceil(sinceMs / 60_000) + 2, context) : inUse;
+  // The margin covers the time until the search begins.
+  const written = await findWrittenDatabases(step, Math.ceil(sinceMs / 60_000) + 2, context);
   if (written.known)
     return written.value.length === 0
       ? { kind: 'idle' }
