@@ -2,7 +2,7 @@
 import { findSchedule } from '../../config/schedules.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import type { Inventory, InventoryRow } from '../../model/inventory/inventory.ts';
+import type { Inventory, InventoryRow, PendingUpdate } from '../../model/inventory/inventory.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
@@ -21,13 +21,21 @@ export function endObsoleteWork(
   const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
   const isUnwatched = row?.enrolled === false;
   const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
-  const isObsolete = ({ work, result, schedule: name }: UnfinishedWork): boolean => {
+  const isObsolete = ({ work, result, schedule: name, isRefreshFailure }: UnfinishedWork): boolean => {
     if (isUnwatched) return result === 'skipped';
     if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
     const schedule = name === undefined ? undefined : findSchedule(config, name);
     // A skip may also name a whole stage. The next run of its schedule decides about that.
     if (result === 'skipped' && schedule !== undefined && (row === undefined || name === unconfirmedSchedule)) return false;
-    return row === undefined ? isRemoved : needsNothing(row, schedule?.config.upgrade === 'full' && config.upgrade !== 'full');
+    if (row === undefined) return isRemoved;
+    // A refresh applies the top-level `upgrade`, and the problem's schedule may install more.
+    const installsMore = schedule?.config.upgrade === 'full' && config.upgrade !== 'full';
+    // An outage has not kept a rejected version out. After a failure, that version is the work that remains.
+    const wasCutOff = result === 'skipped' && isRefreshFailure === true;
+    return needsNothing(
+      row,
+      ({ skippedByConfig, withheld }) => (skippedByConfig === true && !installsMore) || (wasCutOff && withheld?.cause === 'rejected'),
+    );
   };
   return {
     ...record,
@@ -60,16 +68,11 @@ function updateCause(work: UnfinishedWork, row: InventoryRow | undefined, { repo
   };
 }
 
-/** @param countsSkippedUpdates - True if the problem's schedule installs more than the top-level `upgrade`, which a refresh applies. */
 function needsNothing(
   { reading, readError, skipReason, lastListRefresh, hasUpdateCommand }: InventoryRow,
-  countsSkippedUpdates: boolean,
+  isLeftOut: (update: PendingUpdate) => boolean,
 ): boolean {
   if (reading === undefined || (readError ?? skipReason ?? lastListRefresh?.error ?? hasUpdateCommand) !== undefined) return false;
   const { updates, unnamedUpdates = 0, restartReasons, rejectedVersions = [] } = reading;
-  return (
-    updates.every(({ skippedByConfig }) => skippedByConfig === true && !countsSkippedUpdates) &&
-    restartReasons.known &&
-    unnamedUpdates + restartReasons.value.length + rejectedVersions.length === 0
-  );
+  return updates.every(isLeftOut) && restartReasons.known && unnamedUpdates + restartReasons.value.length + rejectedVersions.length === 0;
 }
