@@ -85,3 +85,43 @@ test('an open problem stops blaming a repository once a refresh has reached it',
   await site.type('updates --refresh');
   assert.match(await site.type('status --verbose'), /could not be refreshed then; that has worked since/);
 });
+
+const nginx = { name: 'nginx', from: '1.26.3-3', to: '1.26.3-4' };
+const nano = { name: 'nano', from: '8.4-1', to: '8.4-2' };
+
+for (const [pending, staysOpen] of [
+  [[nginx], false],
+  [[nginx, nano], true],
+] as const)
+  test(`a guest's problem ${staysOpen ? 'outlasts an outage if not' : 'ends with an outage if'} all its updates are rejected`, async () => {
+    const site = await TimerSite.make(`${monthly}guests.patch: { shop: true }\n`, {
+      nodes: { pve1: {} },
+      guests: { 120: { kind: 'lxc', name: 'shop', on: 'pve1', inside: { pending } } },
+    });
+    assert.match(await site.type('reject nginx 1.26.3-4 --machine 120'), /^0/);
+    const { apt, repositories } = site.program.world.guest(120).inside ?? assert.fail('the guest has no system');
+    for (const { uri } of repositories) apt.brokenRepositories.set(uri, "Temporary failure resolving 'deb.debian.org'");
+    await site.fire('04-05 04:00');
+    assert.match(await site.type('status --verbose'), /Open problem of ct 120 \(shop\): not patched/);
+    apt.brokenRepositories.clear();
+    await site.advanceTo('04-06 12:00');
+    await site.type('updates --refresh');
+    assert.equal((await site.type('status --verbose')).includes('Open problem of ct 120'), staysOpen);
+  });
+
+test("a reboot that a guest's saved state prevents needs only a wait, and the advice says so", async () => {
+  const schedules = 'schedules: { apps: { schedule: thu 03:00, stages: guests }, hosts: { schedule: sun 04:00, stages: nodes } }\n';
+  const site = await TimerSite.make(`${schedules}guests: { policy: { all: migrate-with-disks }, patch: { all: { snapshot: true } } }\n`, {
+    nodes,
+    storages: { thin: { type: 'lvmthin', content: 'images,rootdir' } },
+    guests: { 120: { kind: 'lxc', name: 'shop', on: 'pve2', storage: 'thin', inside: { pending: [nginx], failing: ['nginx'] } } },
+  });
+  await site.fire('04-02 03:00');
+  await site.fire('04-05 04:00');
+  assert.match(await site.type('status --verbose'), /next: wait until the snapshot that its rollback has saved expires after a week/);
+  await site.fire('04-09 03:00');
+  await site.advanceTo('04-09 05:00');
+  await site.type('notify plan');
+  await site.fire('04-12 04:00');
+  assert.equal(site.program.world.node('pve2').runningKernel, '6.14.11-9-pve');
+});

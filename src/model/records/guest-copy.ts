@@ -71,3 +71,7 @@ export function isRemainingBackup({ name, backup, state }: GuestCopy): boolean {
 export function describeCopy({ run, name = `from run ${run}`, backup }: CopyCheck): string {
   return `${backup === undefined ? 'snapshot' : 'backup'} ${name}`;
 }
+
+export function isSavedSnapshotName(name: string): boolean {
+  return name.startsWith('proxroll-') && name.endsWith('-saved');
+}

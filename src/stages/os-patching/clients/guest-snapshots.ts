@@ -1,4 +1,5 @@
 /** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
+import { isSavedSnapshotName } from '../../../model/records/guest-copy.ts';
 import { z } from 'zod';
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { Argv, GuestExecRoute } from '../../../ports/shell.ts';
@@ -102,7 +103,7 @@ export function isProxrollSnapshot(name: string): boolean {
 
 /** Unlike a saved state, such a snapshot is a way back. */
 export function isSnapshotBeforeUpdate(name: string): boolean {
-  return isProxrollSnapshot(name) && !name.endsWith('-saved');
+  return isProxrollSnapshot(name) && !isSavedSnapshotName(name);
 }
 
 export function findRunOfSnapshot(name: string): string | undefined {

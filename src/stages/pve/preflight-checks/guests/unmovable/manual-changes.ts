@@ -9,6 +9,7 @@ import { findThinPoolObstacle } from '../../../../../model/migration/disk-capaci
 import {
   indexStoragesByNode,
   isOnSharedStorage,
+  listLastingSnapshots,
   listLocalDisks,
   listUnreplicatedDisks,
 } from '../../../../../model/migration/local-disks.ts';
@@ -21,6 +22,7 @@ import {
 } from '../../../../../model/migration/host-paths.ts';
 import { isOnNewerRelease } from '../../../../../model/migration/release-obstacles.ts';
 import { knownValue, mapQueryResult, valueOrDefault } from '../../../../../model/query-result.ts';
+import { isSavedSnapshotName } from '../../../../../model/records/guest-copy.ts';
 import { formatList } from '../../../../../model/text/format.ts';
 import { withPendingPackages } from '../../../../../model/cluster/node-versions.ts';
 import { findVersionObstacles } from '../../../../../model/migration/version-obstacles.ts';
@@ -119,9 +121,13 @@ function ejectImages(facts: MigrationFacts): readonly ManualChange[] {
   return [{ action: 'eject the ISO image', commands, cost: 'small', apply: dropVolumes(images) }];
 }
 
-function deleteSnapshots(_facts: MigrationFacts, { snapshots = [] }: GuestConfig): readonly ManualChange[] {
+function deleteSnapshots({ guest, cluster }: MigrationFacts, { snapshots = [] }: GuestConfig): readonly ManualChange[] {
   if (snapshots.length === 0) return [];
-  return [{ action: 'delete the snapshots', cost: 'destructive', apply: editGuest(() => ({ snapshots: [], heldImages: [] })) }];
+  const apply = editGuest(() => ({ snapshots: [], heldImages: [] }));
+  const lasting = listLastingSnapshots(guest, cluster);
+  if (lasting.length === 0 || !lasting.every(isSavedSnapshotName)) return [{ action: 'delete the snapshots', cost: 'destructive', apply }];
+  const action = 'wait until the snapshot that its rollback has saved expires after a week (delete it sooner if you need nothing from it)';
+  return [{ action, cost: 'small', apply }];
 }
 
 function moveDisks({ guest, cluster }: MigrationFacts): readonly ManualChange[] {
