@@ -77,5 +77,5 @@ test('an HA guest in the error state is skipped, and blocks only the runs that i
     ['pve3', ok],
   ] as const)
     assert.equal((await program.calls(['check', target])).exit, exit, target);
-  assert.match((await program.calls(['check', 'db'])).out, /the HA manager could not start or move vm:120/);
+  assert.match((await program.calls(['check', 'db'])).out, /the HA manager could not start or move vm 120 \(db\)/);
 });

@@ -126,6 +126,7 @@ export const warnings = list(
     isDoubt: [flag, 'True if the verification found the machine neither healthy nor broken.'],
     faultyPool: [optional(text), 'The full or unhealthy storage that is the reason for that, as `NODE/STORAGE`.'],
     isPlanChange: [flag, 'True if the run went on with other updates than it had planned, which needs no action.'],
+    isDelay: [flag, 'True if a drain was slow. The advice holds only while the run waits for it.'],
     isRejectedInstall: [flag, 'True if the machine got a rejected version during its upgrade.'],
     isAgentGivenUp: internalField,
     isStartedByReboot: internalField,

@@ -24,9 +24,12 @@ const unchangedLine = 'nothing was changed';
 /** The Compose recipe ends with this line if it has declined only some of its projects. */
 const partialLine = 'the rest was updated';
 
+/** This is `EX_TEMPFAIL` of sysexits.h. */
+export const temporaryFailureExitCode = 75;
+
 /** These are the exit codes with which the Proxmox VE community scripts refuse an unattended update. Any other command may use them too. */
 const refusalsByExitCode: ReadonlyMap<number, string> = new Map([
-  [75, 'it cannot update for now, and later runs try again'],
+  [temporaryFailureExitCode, 'it cannot update for now'],
   [113, 'too little CPU or memory'],
   [114, 'too little disk space'],
 ]);

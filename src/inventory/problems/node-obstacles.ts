@@ -12,8 +12,8 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { findRemainingObstacle } from '../../stages/pve/preflight-checks/node-limits.ts';
 import { cmd, replaceInText, rich } from '../../model/text/rich-text.ts';
 
-const endedCause = 'the timer had to skip its update or reboot, but nothing is in the way any more';
-const unfinishedRunCause = 'the timer had to skip its update or reboot, and a later run has not ended';
+const endedCause = 'it was skipped for an obstacle, but nothing is in the way any more';
+const unfinishedRunCause = 'it was skipped for an obstacle, and a later run has not ended';
 
 /** The problem stays open until the node is patched. Only its cause and advice change. */
 export function recheckNodeObstacle(
@@ -34,7 +34,7 @@ export function recheckNodeObstacle(
     const now = findRemainingObstacle(title, checks, cluster, { ...applyRunSchedule(runtime.config, schedule), windows: [] });
     if (now === undefined) {
       const advice = toAdviceSteps(
-        rich`its next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
+        rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
       );
       return { ...work, brief: undefined, cause: endedCause, advice, obstacle: { checks } };
     }

@@ -323,6 +323,8 @@ export type RunEvent =
       readonly isRejectedInstall?: true;
       /** True if the warning only says that the run goes on with other updates than it had planned. */
       readonly isPlanChange?: true;
+      /** True if the warning is about a slow drain. Its advice holds only while the run waits for that. */
+      readonly isDelay?: true;
       /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
       readonly isDoubt?: true;
       /** The storage, as `NODE/STORAGE`, whose fault is the reason for that doubt. */

@@ -97,6 +97,10 @@ async function checkRepeatableJob(
       if (failure.kind === 'locked') return buildPackageLockRetryResult('apt', node, failure.by);
       const tolerated = await tolerate?.(state);
       if (tolerated !== undefined) return tolerated;
+      const isOutage = failure.kind === 'other' && isRepositoryOutage(state.log);
+      const fallback = isOutage
+        ? `check the internet connection, DNS and proxy of ${node}`
+        : rich`on ${node}: ${cmd`journalctl -u ${unit}`}, and fix what it reports`;
       const next =
         failure.kind === 'unauthorised'
           ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node}`
@@ -106,10 +110,10 @@ async function checkRepeatableJob(
               ? rich`on ${node}: ${cmd`dpkg --configure -a`}`
               : failure.kind === 'renamed'
                 ? rich`if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: ${cmd`apt-get update --allow-releaseinfo-change`}`
-                : rich`on ${node}: ${cmd`journalctl -u ${unit}`}, and fix what it reports`;
+                : fallback;
       const upgrade = code === 'refresh.failed' ? await adviseOnEndedRelease(node, state.log, context.runtime.ports) : undefined;
       const reason = { headline, evidence: state.cause, advice: (retry: RichText) => rich`${upgrade ?? next}; then: ${retry}` };
-      throw failure.kind === 'other' && isRepositoryOutage(state.log) ? new OutageError(code, reason) : new PauseError(code, reason);
+      throw isOutage ? new OutageError(code, reason) : new PauseError(code, reason);
     }
     default:
       return state satisfies never;

@@ -10,7 +10,7 @@ test('concludes from exit code 0 only that the command ran', () => {
 
 test('treats the documented exit codes as an update that was declined', () => {
   assert.deepEqual([75, 113, 114].map(judgeExit), [
-    { kind: 'declined', why: 'exit code 75: it cannot update for now, and later runs try again' },
+    { kind: 'declined', why: 'exit code 75: it cannot update for now' },
     { kind: 'declined', why: 'exit code 113: too little CPU or memory' },
     { kind: 'declined', why: 'exit code 114: too little disk space' },
   ]);

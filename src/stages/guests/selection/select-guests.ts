@@ -136,7 +136,10 @@ function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
 /** Returns a reason to skip a guest that is not known to be running, or `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status, node }: Pick<GuestFacts, 'status' | 'node'>): SkipReason | undefined {
   if (!status.known)
-    return { why: `cannot tell whether the guest is running: ${status.why}`, remedy: `make sure that ${node} is online and runs pvestatd` };
+    return {
+      why: `its node ${node} may be down, because it does not report whether the guest is running`,
+      remedy: `make sure that ${node} is online and runs pvestatd`,
+    };
   if (status.value.kind === 'running') return undefined;
   return {
     why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,

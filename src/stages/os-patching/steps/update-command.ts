@@ -8,7 +8,12 @@ import { failedUpdateDetail, listRemainingWorkNotes, unchangedUpdateDetail } fro
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { unwrapQueryResultOrThrow, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
-import { asksForDebian13, hasSurvivedFailedCommand, judgeUpdateCommand } from '../../../gates/machine-health/update-command-result.ts';
+import {
+  temporaryFailureExitCode,
+  asksForDebian13,
+  hasSurvivedFailedCommand,
+  judgeUpdateCommand,
+} from '../../../gates/machine-health/update-command-result.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/rejected-versions/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -197,7 +202,9 @@ async function reportEndedJob(
   const remedy =
     step.guest !== undefined && asksForDebian13(job.output)
       ? rich`it needs Debian 13; to prepare that upgrade: ${formatGuestReleaseCheck(step.guest.vmid)}`
-      : advice;
+      : job.kind === 'exited' && job.exitCode === temporaryFailureExitCode
+        ? rich`later runs try again; if this lasts, ${advice}`
+        : advice;
   await recordRemainingWork(node, `the update command declined to update (${verdict.why}; ${output})`, remedy, context);
   return { yes: true, detail: verdict.kind };
 }

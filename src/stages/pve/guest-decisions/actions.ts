@@ -135,8 +135,8 @@ export function closeChange(
   return { kind: 'journal', event: { type: 'change.reverted', change, ...details } };
 }
 
-export function warn(subject: string, headline: string, advice: RichText): GuestAction {
-  return { kind: 'journal', event: { type: 'warned', subject, headline, advice } };
+export function warn(subject: string, headline: string, advice: RichText, flags: { readonly isDelay?: true } = {}): GuestAction {
+  return { kind: 'journal', event: { type: 'warned', subject, headline, advice, ...flags } };
 }
 
 /** Returns the fields that all kinds of guest changes have. */

@@ -205,13 +205,13 @@ function adviseLongerShutdown({ vmid, kind, from }: GuestMove, { run, cachedClus
   if (config?.known !== true || listMovesOfGuest(run, vmid).at(-1)?.mayStop !== true) return '';
   const { startOrder: order, startDelayS: up, shutdownS = 0 } = config.value;
   const startup = Object.entries(omitUndefined({ order, up, down: Math.max(600, 2 * shutdownS) })).map((entry) => entry.join('='));
-  return rich`if it is only slow, raise its shutdown timeout on ${from}: ${cmd`${getGuestCliTool(kind)} set ${vmid} --startup ${startup.join(',')}`}; `;
+  return rich`if it is only slow, raise its shutdown timeout on ${from}: ${cmd`${getGuestCliTool(kind)} set ${vmid} --startup ${startup.join(',')}`}; otherwise `;
 }
 
 /** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
 function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, { run }: Situation): RichText {
   // A run of the timer has usually ended by the time that someone reads this.
   const outlook = run.trigger === 'timer' ? '' : ' (the run starts it again later)';
-  const forceStop = rich`force it off with "${cmd`${getGuestCliTool(kind)} stop ${vmid}`}" on ${from}${outlook}`;
+  const forceStop = rich`force it off on ${from}${outlook}: ${cmd`${getGuestCliTool(kind)} stop ${vmid}`}`;
   return findGuestChange(run, vmid)?.kind === 'ha-stopped' ? forceStop : rich`shut ${title} down from inside the guest, or ${forceStop}`;
 }

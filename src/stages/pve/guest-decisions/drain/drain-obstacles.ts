@@ -36,6 +36,6 @@ function findObstacle(guest: GuestFacts, step: DrainStep, situation: Situation):
   // The pause ends the HA maintenance, so the HA manager would restart a container that was only killed on the same node.
   return {
     evidence: `${title} failed to shut down for its move`,
-    advice: rich`fix the cause inside ${title}, or force it off with "${cmd`pct stop ${vmid}`}" on ${node} (it stays stopped until you start it)`,
+    advice: rich`fix the cause inside ${title}, or force it off on ${node} (it stays stopped until you start it): ${cmd`pct stop ${vmid}`}`,
   };
 }

@@ -40,7 +40,7 @@ export function watchForStall(
     ? `the drain times out after ${config.deadlines.drain} min in total`
     : 'the run waits for that before it pauses';
   const advice = rich`${formatStallAdvice(remaining)}; ${outlook}`;
-  return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.node, text, advice)])] };
+  return { actions: [restartTimer(true), ...(stall.hasWarned ? [] : [warn(step.node, text, advice, { isDelay: true })])] };
 }
 
 function formatStallAdvice(remaining: readonly GuestFacts[]): RichText {

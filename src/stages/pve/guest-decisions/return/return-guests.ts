@@ -271,7 +271,7 @@ function waitForStorage(
   if (server !== undefined) {
     if ([...away.map((one) => one.change), ...listAwaitedOperations(situation)].some(({ vmid }) => vmid === server.vmid)) return [];
     const title = formatGuestTitle(server);
-    const advice = `shut ${title} down or restart it; then resume the run if it is paused, or start this guest on ${guest.node} once ${title} is running; start it sooner only if you know that ${title} has ignored the request`;
+    const advice = `shut ${title} down or restart it; then resume the run if it is paused, or start this guest yourself once ${title} is running; start it sooner only if you know that ${title} has ignored the request`;
     const why = `its disks are on ${title}, which may still shut down`;
     const precondition = `make sure that ${title}, which has its disks and was asked to shut down, has stopped and is running again`;
     return [rememberGuest(guest.vmid, { outcome: { kind: 'skipped', why, advice, precondition } })];

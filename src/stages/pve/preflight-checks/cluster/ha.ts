@@ -181,7 +181,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: Prefligh
     return {
       severity: isErrorBlocking(service, context) ? 'blocker' : 'warning',
       subject: sid,
-      headline: `the HA manager could not start or move ${sid}`,
+      headline: `the HA manager could not start or move ${guests.map(formatGuestTitle)[0] ?? sid}`,
       evidence,
       advice: rich`find the cause in the Proxmox VE task log, then: ${formatClearHaErrorHint(sid)}${timing}`,
       // A later error may come from the update, and so concerns more than its guest.

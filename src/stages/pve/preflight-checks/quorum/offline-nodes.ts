@@ -51,8 +51,9 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
       severity: 'blocker',
       advice: rich`on ${name}: ${cmd`journalctl -b -u corosync -u pve-cluster`}; bring the node back into the cluster`,
     };
+  const startAndCheck = rich`${start}; to check that: ${cmd`pvecm status`}`;
   const remove = rich`only if it is permanently gone and will never boot again: ${cmd`pvecm delnode ${name}`}`;
-  const advice = rich`${start}; ${remove}`;
+  const advice = rich`${startAndCheck}; ${remove}`;
   if (verdict === 'votes-overridden')
     return {
       ...offline,
@@ -65,7 +66,7 @@ export function describeOfflineNode(node: NodeFacts, context: PreflightContext):
     return { ...offline, severity: 'blocker', advice };
   const offlineNames = context.cluster.nodes.filter(({ online }) => !online).map((other) => other.name);
   const fixes = [
-    { how: start },
+    { how: startAndCheck },
     suggestNodeSetting('if it is meant to be off, continue without it', context.config, offlineNames, 'patch', false),
     { how: remove },
   ];

@@ -190,7 +190,7 @@ testResults([
     { ...shutdown('timed-out', 10), ...again },
     stayed(),
     second,
-    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom; it may still shut down | shut vm 101 down from inside the guest, or force it off with "qm stop 101" on pve1 (the run starts it again later); then: proxroll resume',
+    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom; it may still shut down | shut vm 101 down from inside the guest, or force it off on pve1 (the run starts it again later): qm stop 101; then: proxroll resume',
   ],
   [
     'counted from the last request, even if only an earlier one arrived',
@@ -204,7 +204,7 @@ testResults([
     { journal: [change('ha-stopped', 101, 'pve1'), operation('shutdown 101 pve1', 'failed')], ...again },
     stayed(),
     second,
-    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom | force it off with "qm stop 101" on pve1 (the run starts it again later); then: proxroll resume',
+    'pause drain.refused: vm 101 is still on pve1: it failed to shut down | boom | force it off on pve1 (the run starts it again later): qm stop 101; then: proxroll resume',
   ],
   [
     'a guest without a record gets the usual advice',

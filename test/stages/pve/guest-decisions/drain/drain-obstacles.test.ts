@@ -47,7 +47,7 @@ test('offers to force off only an HA container whose shutdown has failed', () =>
   assert.deepEqual(withPlainText(listObstacles([container], failure)), [
     {
       evidence: 'ct 201 failed to shut down for its move',
-      advice: 'fix the cause inside ct 201, or force it off with "pct stop 201" on pve1 (it stays stopped until you start it)',
+      advice: 'fix the cause inside ct 201, or force it off on pve1 (it stays stopped until you start it): pct stop 201',
     },
   ]);
   assert.deepEqual(listObstacles([container]), [manually]);

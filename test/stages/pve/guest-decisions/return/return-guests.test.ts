@@ -326,7 +326,7 @@ const givesUp = (ago: number): readonly string[] => [
   'skip 100: the guest is still running although it was asked to shut down',
 ];
 const keptStopped = [
-  'skip 101: its disks are on vm 100 (nas), which may still shut down | shut vm 100 (nas) down or restart it; then resume the run if it is paused, or start this guest on pve1 once vm 100 (nas) is running; start it sooner only if you know that vm 100 (nas) has ignored the request',
+  'skip 101: its disks are on vm 100 (nas), which may still shut down | shut vm 100 (nas) down or restart it; then resume the run if it is paused, or start this guest yourself once vm 100 (nas) is running; start it sooner only if you know that vm 100 (nas) has ignored the request',
   'reached',
 ];
 const blockedFor = (minutes: number): Required<World>['attempts'] => ({ 101: { blockedSinceMs: since(minutes) } });
