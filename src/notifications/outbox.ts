@@ -2,7 +2,7 @@
 import { notificationSeverities, type NotificationKind, type NotificationMessage } from '../model/notifications/message.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 import { rich } from '../model/text/rich-text.ts';
-import { sortParagraphs } from '../model/notifications/paragraph.ts';
+import { sortParagraphs, type Paragraph } from '../model/notifications/paragraph.ts';
 
 export interface OutboxEntry {
   readonly id: string;
@@ -53,10 +53,15 @@ export function markAsDelayed(message: NotificationMessage): NotificationMessage
   const time = formatDateTime(message.atMs);
   const note = `This message of ${time} could not be delivered earlier, and may be out of date.`;
   const [first, ...rest] = sortParagraphs(message.plain ?? []);
-  const lead = first && {
-    ...first,
+  const lead: Paragraph | undefined = first && {
+    level: first.level,
     headline: `${first.headline} (delayed message of ${time.slice(0, 10)})`,
-    fullHeadline: `This was written on ${time} and could not be delivered then. "proxroll status" shows how things are now. At that time: ${first.fullHeadline ?? first.headline}`,
+    fullHeadline: `This message could not be delivered on ${time}, and may be out of date`,
+    advice: [{ text: 'Before you act on it, see what is still open', command: 'proxroll status' }],
+    members: [
+      { headline: `This is what it said: ${first.fullHeadline ?? first.headline}`, details: first.details, advice: first.advice },
+      ...(first.members ?? []),
+    ],
   };
   return { ...message, text: message.text === '' ? note : rich`${note} ${message.text}`, ...(lead && { plain: [lead, ...rest] }) };
 }

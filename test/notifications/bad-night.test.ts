@@ -10,6 +10,10 @@ import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
 import { began, toRunState } from '../report/run-fixtures.ts';
 import { Repositories } from '../year/repositories.ts';
+import { toAdviceSteps } from '../../src/model/text/advice-steps.ts';
+import { cmd, rich } from '../../src/model/text/rich-text.ts';
+import { formatClearHaErrorHint } from '../../src/model/guests/guest.ts';
+import type { RunState } from '../../src/engine/journal/run-state.ts';
 
 const receiver = {
   name: 'phone',
@@ -93,7 +97,7 @@ test('a bad night begins with what is down, and fits into a push of 60 words and
   assert.match(push, /^jellyfin is down after its update \(pve1, nightly\)\n/);
   for (const text of [push, mail]) {
     assert.match(text, /restore its backup from 03:0\d, run:\n {4}proxroll \w+ 102\n/);
-    assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were lost\./);
+    assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were set aside\./);
     assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
     assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);
   }
@@ -152,7 +156,7 @@ test('a guest that is still down heads a later result with its way back, but doe
   assert.notEqual(listPriorities(message)[0], 5);
 });
 
-test('a later result does not repeat an obstacle that it has not checked', async () => {
+test('a later result is no all-clear, and says that it has not checked an earlier obstacle', async () => {
   const fileSystems = { '/': { totalBytes: 5e9, freeBytes: 1e8 } };
   const site = await passNight(
     { 101: buildContainer('pihole', { pending: [securityFix], fileSystems }), 103: buildContainer('docker') },
@@ -161,5 +165,50 @@ test('a later result does not repeat an obstacle that it has not checked', async
   new Repositories(site.program.world).publishSecurityFix('sudo');
   await site.program.calls(['run', 'docker', '--yes']);
   await site.program.ends();
-  assert.match(readLastMessage(site).mail, /Still open from before: pihole was not patched\. To see whether anything is still in the way/);
+  const { mail } = readLastMessage(site);
+  assert.match(mail, /^docker was patched, but an earlier problem is still open /);
+  assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* This run has not checked that again\./);
+});
+
+function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps'>[]) {
+  const problems = skips.map((skip): MachineProblem => ({ ...skip, kind: 'unpatched', sinceMs: 0, run: 'tonight' }));
+  const plain = describeResult({ ...toRunState([began]), run: 'tonight', phase: 'finished', ...state }, problems);
+  return readLastMessage({ messages: [{ ...emptyResult, plain }] });
+}
+
+test('advice that stops a guest also says how to start it again', () => {
+  const { push, mail } = readResult(
+    {},
+    { machine: 'pve2', summary: 'HA has failed', steps: toAdviceSteps(formatClearHaErrorHint('vm:102')) },
+  );
+  for (const text of [push, mail]) assert.match(text, /--state disabled\n.*\n {4}ha-manager set vm:102 --state started/);
+});
+
+test('an offline node heads the result once, without the command that removes it', () => {
+  const advice = rich`start it, and check: ${cmd`pvecm status`}; only if it is gone: ${cmd`pvecm delnode pve3`}`;
+  const nodes = ['pve1', 'pve2', 'pve3'];
+  const { mail } = readResult(
+    { nodeLimits: [{ nodes, skips: 'all', headline: 'pve3 is offline', evidence: '', advice }] },
+    ...nodes.map((machine) => ({ machine, summary: 'pve3 is offline', steps: toAdviceSteps(advice) })),
+  );
+  assert.match(mail, /^pve3 is offline [^]*has skipped pve1, pve2 and pve3\. Start it/);
+  assert.doesNotMatch(mail, /delnode|offline[^]*offline/);
+});
+
+test('an outage of the repositories quotes one error for all machines', () => {
+  const errors = 'Failed to fetch http://a Timeout / Failed to fetch http://b Timeout';
+  const skips = [1, 2].map((count) => ({
+    machine: `pve${count}`,
+    summary: `it reaches no repository (${errors} / and ${count} more)`,
+    steps: [],
+  }));
+  assert.match(readResult({}, ...skips).mail, /\nEach of them reaches no repository \(Failed to fetch http:\/\/a Timeout\)\.\n/);
+});
+
+test('the result of a slow drain does not ask the owner to watch it', () => {
+  const { mail } = readResult({
+    warnings: [{ subject: 'pve1', headline: 'no guest has moved', advice: 'check the task logs', isDelay: true, atMs: 0 }],
+  });
+  assert.match(mail, /The guests of pve1 were slow to leave or shut down\./);
+  assert.doesNotMatch(mail, /task logs/);
 });

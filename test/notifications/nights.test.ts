@@ -84,8 +84,8 @@ test('an error arrives once mail works again, and has its commands on their own 
   assert.equal(mails.length, 1);
   await refresh(9);
   assert.deepEqual(listSubjects(), [
-    'apps has an update that did not succeed (delayed message of 2026-03-02)',
-    'apps has an update that did not succeed (reminder after 7 days)',
+    'apps could not be updated (delayed message of 2026-03-02)',
+    'apps could not be updated (reminder after 7 days)',
   ]);
   for (const { text, html } of mails) {
     assert.match(text, /:\n {4}proxroll (report \S+|status)\n/);

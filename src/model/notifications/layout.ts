@@ -1,7 +1,7 @@
 /** Lays out a message's paragraphs: all of them for a mail, and as many as fit for a push. */
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { separateDestructiveCommands } from '../text/advice-parts.ts';
-import type { AdviceStep } from '../text/advice-steps.ts';
+import { continuesAction, type AdviceStep } from '../text/advice-steps.ts';
 import { isDestructiveCommand } from '../text/destructive-commands.ts';
 import { pluralize } from '../text/format.ts';
 import type { TextPart } from '../text/rich-text.ts';
@@ -13,6 +13,7 @@ import { needsAttention, sortParagraphs, type Paragraph, type Statement } from '
 const maxPushWords = 60;
 /** A sentence that quotes a program's output can have any length. */
 const maxSentenceWords = 25;
+const openProblemNote = ', but an earlier problem is still open';
 
 export interface MailBlock {
   /** It is empty if the subject has said it. */
@@ -22,7 +23,9 @@ export interface MailBlock {
 }
 
 export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
-  return limitWords(sortParagraphs(plain)[0]?.headline ?? outcome);
+  const [first] = sortParagraphs(plain);
+  const hidesProblem = first?.level === 'success' && plain.some(({ level }) => level === 'known');
+  return `${limitWords(first?.headline ?? outcome)}${hidesProblem ? openProblemNote : ''}`;
 }
 
 function limitWords(sentence: string): string {
@@ -32,7 +35,7 @@ function limitWords(sentence: string): string {
 
 export function listMailBlocks(message: NotificationMessage): readonly MailBlock[] {
   const toBlock = ({ headline, details = [], advice = [] }: Statement, isEmphasized: boolean): MailBlock => ({
-    lead: headline === getHeadline(message) ? '' : toSingleLine(`${headline}.`),
+    lead: [headline, `${headline}${openProblemNote}`].includes(getHeadline(message)) ? '' : toSingleLine(`${headline}.`),
     isEmphasized,
     parts: toParts(details, advice),
   });
@@ -154,9 +157,9 @@ function listPieces(paragraph: Paragraph, index: number): readonly Piece[] {
   return pieces.flatMap((piece) => (piece.parts.length === 0 ? [] : { ...piece, paragraph }));
 }
 
-/** Adjacent commands stay together, and one that discards data stays with its warnings and alternatives. */
+/** The commands of one action stay together, and one that discards data stays with its warnings and alternatives. */
 function findEndOfFirstAction(advice: readonly AdviceStep[]): number {
-  const end = advice.findIndex(({ text }, index) => text !== '' && advice[index - 1]?.command !== undefined);
+  const end = advice.findIndex((step, index) => !continuesAction(step) && advice[index - 1]?.command !== undefined);
   return end === -1 || advice.slice(0, end).some(({ command = '' }) => isDestructiveCommand(command)) ? advice.length : end;
 }
 

@@ -5,10 +5,11 @@ import { adviceSchema } from '../records/turn-facts.ts';
 /**
  * - `urgent`: something is down, or waits for a person. Nothing else gets a phone's top priority.
  * - `important`: the owner should know it or act on it, but need not get up. A push that has no room for it says so.
+ * - `known`: an open problem that has been reported before. It is laid out as `minor`, but a subject with good news mentions it.
  * - `minor`: only a mail has it, unless a push has room to spare.
  * - `success`: what went well.
  */
-const paragraphLevels = ['urgent', 'important', 'minor', 'success'] as const;
+const paragraphLevels = ['urgent', 'important', 'known', 'minor', 'success'] as const;
 export type ParagraphLevel = (typeof paragraphLevels)[number];
 
 const statementSchema = z.object({
@@ -37,6 +38,6 @@ export function needsAttention({ level }: Paragraph): boolean {
 
 /** What went well comes last, unless nothing needs attention. The first headline is the message's subject. */
 export function sortParagraphs(paragraphs: readonly Paragraph[]): readonly Paragraph[] {
-  const order: readonly ParagraphLevel[] = paragraphs.some(needsAttention) ? paragraphLevels : ['success', 'minor'];
+  const order: readonly ParagraphLevel[] = paragraphs.some(needsAttention) ? paragraphLevels : ['success', 'known', 'minor'];
   return order.flatMap((wanted) => paragraphs.filter(({ level }) => level === wanted));
 }

@@ -16,6 +16,11 @@ export function toAdviceSteps(advice: RichText): readonly AdviceStep[] {
   });
 }
 
+/** Returns true if a step finishes the sentence of the previous one. Without it, a reader may stop a guest and never start it again. */
+export function continuesAction({ text }: AdviceStep): boolean {
+  return /^(?:$|\(|and )/i.test(text);
+}
+
 export function formatAdviceLine(steps: readonly AdviceStep[]): RichText {
   return joinText(
     steps.map(({ text, command = '' }) =>

@@ -10,15 +10,38 @@ import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.
 import { groupStatements, type MachineStatement } from './problems.ts';
 import { capitalize, punctuate } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
-import { describeNodeLimit } from '../../model/run/node-limit.ts';
+import { describeNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
+import { formatPastTime } from '../../report/status/past-times.ts';
+
+/** A warning of this age is from before a long pause. */
+const staleMs = 6 * 3_600_000;
 
 export function describeStoppedGuests(state: RunState): readonly Paragraph[] {
-  const titles = state.temporaryChanges.flatMap((change) =>
+  const [warning, other] = listWarningsOfSharedOutage(state);
+  const cause =
+    warning &&
+    buildParagraph(
+      'urgent',
+      '',
+      [nameSubject(warning.subject, warning.headline), other ? 'the same goes for the rest' : ''],
+      warning.advice,
+    );
+  return describeMachines('urgent', listStoppedTitles(state), 'is down', 'are down').map((lead) => ({ ...cause, ...lead }));
+}
+
+function listStoppedTitles(state: RunState): readonly string[] {
+  return state.temporaryChanges.flatMap((change) =>
     'vmid' in change && listGuestsStoppedByRun({ ...state, temporaryChanges: [change] }).length > 0 ? change.title : [],
   );
-  return describeMachines('urgent', titles, 'is down', 'are down');
+}
+
+/** Returns the latest warning of each guest that the run has left stopped, provided that one remedy helps them all. */
+function listWarningsOfSharedOutage(state: RunState): RunState['warnings'] {
+  const titles = listStoppedTitles(state);
+  const warnings = titles.flatMap((title) => state.warnings.filter(({ subject, advice }) => subject === title && advice !== '').slice(-1));
+  return warnings.length === titles.length && new Set(warnings.map(({ advice }) => String(advice))).size === 1 ? warnings : [];
 }
 
 /** Nothing undoes these any more, so a mail lists each with its command. */
@@ -47,19 +70,27 @@ export function describeUnlocks({ warnings }: RunState): readonly Paragraph[] {
  * The latest comes first. A doubt and remaining work are left out, because they are part of their machine's turn.
  *
  * @param explained - The machines with a problem of this run, which already says why the timer has skipped them.
+ * @param described - The limits that have a paragraph of their own.
  */
-export function describeWarnings(state: RunState, explained: readonly string[] = []): readonly Paragraph[] {
+export function describeWarnings(
+  state: RunState,
+  explained: readonly string[] = [],
+  described: readonly NodeLimit[] = [],
+): readonly Paragraph[] {
   const limits = state.nodeLimits?.filter(({ nodes, skips }) => skips !== 'all' && nodes.every((node) => explained.includes(node)));
-  const repeated = limits?.map(describeNodeLimit) ?? [];
-  const warnings = state.warnings.filter(
-    ({ subject, headline, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
-      needsUnlock !== true &&
-      !repeated.includes(headline) &&
-      !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
-  );
+  const repeated = [...(limits ?? []), ...described].map(describeNodeLimit);
+  const ofOutage = listWarningsOfSharedOutage(state);
+  const warnings = state.warnings
+    .filter((warning) => !ofOutage.includes(warning))
+    .filter(
+      ({ subject, headline, needsUnlock, isDoubt, isRemainingWork, isRejectedInstall }) =>
+        needsUnlock !== true &&
+        !repeated.includes(headline) &&
+        !((isDoubt ?? isRemainingWork ?? isRejectedInstall) && state.nodesDone.some(({ node }) => node === subject)),
+    );
   return groupBy(warnings.reverse(), ({ subject, headline, advice }) => `${wasRolledBack(subject, state)}${headline}${advice}`).flatMap(
     (group) => {
-      const [{ subject, headline, advice, isPlanChange }] = group;
+      const [{ subject, headline, advice, isPlanChange, isDelay, atMs }] = group;
       const machines = group.map((warning) => warning.subject);
       const isRolledBack = wasRolledBack(subject, state);
       // After an automatic rollback, the guest's problem has the better advice, and says what becomes of the update.
@@ -67,8 +98,10 @@ export function describeWarnings(state: RunState, explained: readonly string[] =
       if (isAutomatic && explained.includes(subject) && offersRetry(advice)) return [];
       const steps = isAutomatic ? '' : advice;
       const level = isRolledBack ? 'minor' : 'important';
+      const age = state.lastAtMs - atMs < staleMs ? [] : [`that was at ${formatPastTime(atMs, state.lastAtMs)}, and may be over by now`];
       const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
         describeMachines(level, machines, one, many).map((lead) => ({ ...buildParagraph(level, '', details, steps), ...lead, machines }));
+      if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), machines };
       if (isPlanChange === true)
         return describe('had other updates than planned', 'had other updates than planned', [
           headline,
@@ -76,9 +109,9 @@ export function describeWarnings(state: RunState, explained: readonly string[] =
         ]);
       if (new Set(machines).size > 1) {
         const predicate = `each have this warning: ${punctuate(isPredicate(headline) ? `it ${headline}` : headline)}`;
-        return describe(predicate, predicate, []);
+        return describe(predicate, predicate, age);
       }
-      return { ...buildParagraph(level, nameSubject(subject, headline), [], steps), machines };
+      return { ...buildParagraph(level, nameSubject(subject, headline), age, steps), machines };
     },
   );
 }

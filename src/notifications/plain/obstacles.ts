@@ -7,7 +7,7 @@ import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { formatCauseWithoutAdvice } from '../../model/run/cause.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { groupStatements, type MachineStatement } from './problems.ts';
-import { buildParagraph } from './sentences.ts';
+import { omitDestructiveAlternatives, buildParagraph } from './sentences.ts';
 
 /** @param limits - The findings about the work on nodes that the timer skips. */
 export function describeObstacles({ nodePlans, skippedMachines }: Plan, limits: readonly Finding[], when: string): readonly Paragraph[] {
@@ -27,7 +27,9 @@ export function describeObstacles({ nodePlans, skippedMachines }: Plan, limits: 
     ...limits.map((limit) => {
       const { subject, headline, advice } = limit;
       const condition = nodePlans.some(({ node }) => isLimited(node, limit)) ? `cannot be rebooted on ${when}` : predicate;
-      return buildParagraph('important', `${subject === 'cluster' ? 'The nodes' : subject} ${condition}`, [headline], advice);
+      return omitDestructiveAlternatives(
+        buildParagraph('important', `${subject === 'cluster' ? 'The nodes' : subject} ${condition}`, [headline], advice),
+      );
     }),
     ...groupStatements(skips),
   ];

@@ -26,13 +26,22 @@ export function describePause(state: RunState, awaitsLateNode = false): readonly
   ];
 }
 
-function describeCause({ paused }: RunState, awaitsLateNode: boolean): readonly Paragraph[] {
+function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean): readonly Paragraph[] {
   if (paused === undefined) return [buildParagraph('urgent', 'The run is paused, and waits for you')];
   const { code, headline, evidence, advice } = paused;
   if (describePauseWaitCondition(code) !== 'you')
     return [buildParagraph('important', 'Patching is paused until the next maintenance window', [headline, evidence], advice)];
   // The owner has asked for a pause with a lower severity, or has configured it.
   const level = getPauseCodeProperties(code).severity === undefined ? 'urgent' : 'important';
+  if (code === 'undo.failed' && postponed !== undefined)
+    return [
+      buildParagraph(
+        level,
+        'Patching is paused, and waits for you',
+        [postponed.headline, 'the run could not undo all of its changes'],
+        advice,
+      ),
+    ];
   if (code === 'first-node.done') return [buildParagraph(level, headline, [evidence], advice)];
   if (!awaitsLateNode) return [buildParagraph(level, `${capitalize(headline)}, so patching waits for you`, [evidence], advice)];
   return [
@@ -54,7 +63,7 @@ export function describeLastingPause(state: RunState, nowMs: number, awaitsLateN
 /** Mentions a pause in the result of another run. Its own reminder raises the alarm. */
 export function describeEarlierPause(state: RunState): Paragraph {
   return buildParagraph(
-    'minor',
+    'known',
     'An earlier run is still paused',
     describeGuestsLeftDown(state),
     rich`to see what to do, run: ${cmd`proxroll status`}`,

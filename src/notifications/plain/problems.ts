@@ -4,7 +4,7 @@ import type { Paragraph, ParagraphLevel, Statement } from '../../model/notificat
 import { problemKinds, type ProblemKind } from '../../model/records/machine-record.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDays } from '../../model/text/format.ts';
-import { describeProblem } from '../../report/status/problem-text.ts';
+import { describeProblem, worksAfterRollback } from '../../report/status/problem-text.ts';
 import type { Alert } from '../news-and-reminders.ts';
 import { capitalize, toInstructions } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
@@ -13,7 +13,6 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 const maxMembers = 8;
 /** The owner needs no reminder of a problem that is younger than this. */
 const recentMs = 3 * 86_400_000;
-const recheckAdvice = [{ text: 'To see whether anything is still in the way, run', command: 'proxroll updates --refresh' }] as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
@@ -38,15 +37,17 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
   return groupBy(statements, ({ level, predicates }) => `${level}/${predicates[0]}`).flatMap((group) => {
     const cases = groupBy(group, ({ details, advice }) => JSON.stringify([details, advice])).flatMap(merge);
     if (cases.length < 3) return cases;
-    const members = cases.slice(0, maxMembers).map(({ headline, details, advice }) => ({ headline, details, advice }));
-    return merge(group).map((paragraph) => ({ ...paragraph, details: [], advice: [], members }));
+    const members = cases
+      .slice(0, maxMembers)
+      .map(({ headline, fullHeadline = headline, details, advice }) => ({ headline: fullHeadline, details, advice }));
+    const names = cases.length > maxMembers ? {} : { fullHeadline: undefined };
+    return merge(group).map((paragraph) => ({ ...paragraph, ...names, details: [], advice: [], members }));
   });
 }
 
 /** A cause is worded for one machine, so its "it" has nothing to refer to after several names. */
 function applyToEach(details: readonly string[] = []): readonly string[] {
-  const first = details.findIndex((text) => /\bits?\b/i.test(text));
-  return details.map((text, index) => (index === first ? `For each of them: ${text}` : text));
+  return details.map((text) => text.replace(/^It /, 'Each of them ').replace(/^Its /, "Each one's "));
 }
 
 const pluralForms = new Map(
@@ -73,21 +74,30 @@ export function stateProblems(problems: readonly MachineProblem[], nowMs: number
 
 /** These have had their own message, so none rings the phone again. What is down still comes before any success. */
 export function describeEarlierProblems(problems: readonly MachineProblem[], nowMs: number): readonly Paragraph[] {
-  // What kept a machine from an earlier run, such as an offline node, may be over by now.
-  const skips = stateProblems(
-    problems.filter(({ kind }) => kind === 'unpatched'),
-    nowMs,
-  ).map((skip) => ({ ...skip, details: [], advice: recheckAdvice }));
-  const others = stateProblems(
-    problems.filter(({ kind }) => kind !== 'unpatched'),
-    nowMs,
-  );
-  return groupStatements([...others, ...skips]).map(({ level, headline, fullHeadline, machines: _machines, ...paragraph }) => ({
-    ...paragraph,
-    level: level === 'urgent' ? 'important' : 'minor',
-    headline: `Still open from before: ${headline}`,
-    ...(fullHeadline === undefined ? {} : { fullHeadline: `Still open from before: ${fullHeadline}` }),
-  }));
+  const skips = problems.filter(({ kind }) => kind === 'unpatched');
+  const rollbacks = problems.filter(worksAfterRollback);
+  const others = problems.filter((problem) => !skips.includes(problem) && !rollbacks.includes(problem));
+  const open = [
+    ...stateProblems(others, nowMs),
+    ...stateProblems(skips, nowMs).map((skip) => ({ ...skip, details: [...(skip.details ?? []), 'This run has not checked that again.'] })),
+  ];
+  return [
+    ...groupStatements(open).map((one) => markAsEarlier('Still open from before:', one.level === 'urgent' ? 'important' : 'known', one)),
+    ...groupStatements(stateProblems(rollbacks, nowMs)).map((one) => markAsEarlier('As reported before,', 'minor', one)),
+  ];
+}
+
+function markAsEarlier(
+  prefix: string,
+  level: ParagraphLevel,
+  { headline, fullHeadline, machines: _machines, ...rest }: Paragraph,
+): Paragraph {
+  return {
+    ...rest,
+    level,
+    headline: `${prefix} ${headline}`,
+    ...(fullHeadline === undefined ? {} : { fullHeadline: `${prefix} ${fullHeadline}` }),
+  };
 }
 
 export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {

@@ -12,6 +12,7 @@ import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
+import type { NodeLimit } from '../../model/run/node-limit.ts';
 import { formatRollbackTarget } from '../../model/run/rollback.ts';
 import { formatList } from '../../model/text/format.ts';
 import { cmd, type RichText } from '../../model/text/rich-text.ts';
@@ -23,7 +24,7 @@ import { formatMachineCounts, groupCompletedWork } from '../../report/status/res
 import { describeChangesLeft, describeStoppedGuests, describeUnlocks, describeWarnings } from './leftovers.ts';
 import { describeEarlierProblems, groupStatements, stateProblems, type MachineStatement } from './problems.ts';
 import { capitalize } from '../../model/text/sentences.ts';
-import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
+import { omitDestructiveAlternatives, buildParagraph, describeMachines, groupBy } from './sentences.ts';
 
 /** @param problems - All open problems. The journal supplies the wording for a machine that has none, so no failure depends on them. */
 export function describeResult(
@@ -43,13 +44,22 @@ export function describeResult(
     ({ machine, kind, run, isUnwatched }) =>
       run !== state.run && isUnwatched !== true && (kind === 'damage' || !explained.includes(machine)),
   );
+  const stops = state.nodeLimits?.filter(({ skips }) => skips === 'all') ?? [];
+  const stopped = stops.flatMap(({ nodes }) => nodes);
   const findings = [
     ...describeStoppedGuests(state),
     ...describeEarlyEnd(state),
-    ...groupStatements([...stateProblems(own, state.lastAtMs), ...remarks]),
+    ...stops.map(describeStopOfNodeWork),
+    ...groupStatements([
+      ...stateProblems(
+        own.filter((one) => one.kind !== 'unpatched' || !stopped.includes(one.machine)),
+        state.lastAtMs,
+      ),
+      ...remarks,
+    ]),
     ...describeUnlocks(state),
     ...(state.handover === undefined ? describeChangesLeft(state) : []),
-    ...describeWarnings(state, explained),
+    ...describeWarnings(state, explained, stops),
     ...describeFinalCheck(state),
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
@@ -81,8 +91,17 @@ export function emphasizeNews(
   const known = paragraphs.filter((one) => needsAttention(one) && one.machines?.some((machine) => news.includes(machine)) === false);
   return [
     ...paragraphs.filter((one) => !known.includes(one)),
-    ...known.map((one): Paragraph => ({ ...one, level: staysImportant(one) ? 'important' : 'minor' })),
+    ...known.map((one): Paragraph => ({ ...one, level: staysImportant(one) ? 'important' : 'known' })),
   ];
+}
+
+/** Such an obstacle, like an offline node, matters more than the missed updates, and often explains the guests' skips too. */
+function describeStopOfNodeWork({ nodes, headline, evidence, advice }: NodeLimit): Paragraph {
+  const consequence = `the timer patches no node until that is fixed, and has skipped ${formatList(nodes)}`;
+  return {
+    ...omitDestructiveAlternatives(buildParagraph('important', capitalize(headline), [evidence, consequence], advice)),
+    machines: nodes,
+  };
 }
 
 function describeEarlyEnd(state: RunState): readonly Paragraph[] {

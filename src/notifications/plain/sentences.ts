@@ -6,6 +6,7 @@ import { formatList } from '../../model/text/format.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
 import { punctuate, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { getShortName } from '../../report/status/problem-text.ts';
+import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 
 /** A subject or a push names this many machines of a group. */
 const maxNames = 3;
@@ -18,6 +19,12 @@ export function buildParagraph(level: ParagraphLevel, headline: string, details:
     details: details.filter((text) => text !== '').map(toSentence),
     advice: toInstructions(toAdviceSteps(advice)),
   };
+}
+
+/** A last resort, such as removing a node from the cluster, is left to `check`, which looks at the present state. */
+export function omitDestructiveAlternatives(paragraph: Paragraph): Paragraph {
+  const end = paragraph.advice?.findIndex(({ command = '' }) => isDestructiveCommand(command)) ?? -1;
+  return end > 0 ? { ...paragraph, advice: paragraph.advice?.slice(0, end) } : paragraph;
 }
 
 /** Says the same of several machines, or nothing if there are none. */

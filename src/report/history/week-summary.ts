@@ -1,16 +1,18 @@
 /** Sums up the runs of frequent schedules, which send no message of their own while all is well. */
 import type { RunState } from '../../engine/journal/run-state.ts';
-import { getRunOutcome } from '../../engine/outcome/outcome.ts';
+import { getRunOutcome, hasTurnFailed } from '../../engine/outcome/outcome.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
 import { applyRollbacks, getMachineKey, listRecordedUpdates } from './machine-updates.ts';
+import { getShortName } from '../status/problem-text.ts';
 
 /**
- * Returns one sentence, unless no run is routine.
+ * Returns one line, unless no run is routine.
  *
  * @param week - All runs of the last seven days, oldest first, because any of them may be a rollback.
+ * @param isAllSolved - True if no problem is open and no run is paused.
  */
-export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunState) => boolean): string | undefined {
+export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunState) => boolean, isAllSolved = false): string | undefined {
   const runs = week.filter(isRoutine);
   if (runs.length === 0) return undefined;
   const updates = applyRollbacks(week.flatMap(listRecordedUpdates)).filter((update) => runs.some(({ run }) => run === update.run));
@@ -30,5 +32,8 @@ export function summarizeWeek(week: readonly RunState[], isRoutine: (state: RunS
     ...(rollbacks === 0 ? [] : [pluralize(rollbacks, 'rollback')]),
     ...(incomplete === 0 ? [] : [pluralize(incomplete, 'incomplete run')]),
   ];
-  return `In the last 7 days, ${pluralize(runs.length, 'other run')} ${formatList(work)}${trouble.length === 0 ? '' : `, with ${formatList(trouble)}`}.`;
+  const failed = new Set(runs.flatMap(({ nodesDone }) => nodesDone.filter(hasTurnFailed).map(({ node }) => getShortName(node))));
+  const names = failed.size === 0 ? '' : ` for ${failed.size > 3 ? `${failed.size} machines` : formatList([...failed])}`;
+  const remark = `, with ${formatList(trouble)}${names}${isAllSolved ? '. That has been resolved' : ''}`;
+  return `In the last 7 days, ${pluralize(runs.length, 'other run')} ${formatList(work)}${trouble.length === 0 ? '' : remark}.`;
 }

@@ -3,7 +3,7 @@ import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { isHookRecordTitle } from '../../model/hooks/hook.ts';
 import type { MachineProblem, ProblemFacts } from '../../model/records/open-problems.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
-import type { AdviceStep } from '../../model/text/advice-steps.ts';
+import { continuesAction, type AdviceStep } from '../../model/text/advice-steps.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -78,7 +78,7 @@ function describeFailedUpdate(problem: MachineProblem): string {
   const { isTakenBack, missingFix } = problem.facts ?? {};
   const lack = missingFix?.isCertain === true ? ', but lacks security fixes' : '';
   if (isTakenBack === true) return `was rolled back on request${lack}`;
-  return worksAfterRollback(problem) ? `was rolled back and works${lack}` : 'has an update that did not succeed';
+  return worksAfterRollback(problem) ? `was rolled back and works${lack}` : 'could not be updated';
 }
 
 function judgeDamage(problem: MachineProblem): readonly [string, Urgency] {
@@ -99,7 +99,7 @@ function isDown({ kind, vmid, isOnlyHalfInstalled, facts: { code, state, wasFoun
   );
 }
 
-function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
+export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
   return kind === 'failure' && facts?.rollback !== undefined && facts.isUnverified !== true;
 }
 
@@ -108,7 +108,7 @@ function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
-    return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
+    return evidence === undefined ? omitFurtherFetchErrors(headline) : `${headline} (${quote(evidence)})`;
   if (faultyPool !== undefined) return headline;
   return problem.kind === 'failure'
     ? `its update had broken it (${quoteFirstSymptom(evidence)})`
@@ -121,7 +121,12 @@ function quoteFirstSymptom(evidence: string): string {
 }
 
 function quote(evidence: string): string {
-  return toSingleLine(evidence.replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
+  return toSingleLine(omitFurtherFetchErrors(evidence).replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
+}
+
+/** apt repeats its error for each repository. */
+function omitFurtherFetchErrors(text: string): string {
+  return text.replace(/(Failed to fetch .{1,300}?) \/ Failed to fetch .*?(\)?)$/, '$1$2');
 }
 
 function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
@@ -129,11 +134,12 @@ function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowM
   return `a security fix ${missingFix.isCertain ? 'has' : 'may have'} been missing since ${formatPastDate(missingFix.sinceMs, nowMs)}`;
 }
 
-function describeConsequence({ kind, evidence, facts = {} }: MachineProblem, nowMs: number): string | undefined {
+function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: MachineProblem, nowMs: number): string | undefined {
   const { code, rollback, isSaved, isSavePartial, setback } = facts;
   const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
   if (rollback !== undefined)
     return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? saved : 'lost'}`;
+  if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
 }
@@ -146,11 +152,13 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
       return facts.missingFix === undefined
         ? [{ text: 'later runs leave that update out for now, so you need not act. For the details, run', command: showAll }]
         : [];
-    const text = 'later runs look for the bad update by themselves. If you already know it, this saves them further rollbacks';
+    const text = 'you need not act. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
-  const end = steps.findIndex(({ text }, index) => index > 0 && text !== '');
+  // A skip has no copies, so a step without a command is the repair that follows a diagnosis.
+  const isRepair = ({ command }: AdviceStep): boolean => kind === 'unpatched' && command === undefined;
+  const end = steps.findIndex((step, index) => index > 0 && !continuesAction(step) && !isRepair(step));
   const first = end === -1 ? steps : steps.slice(0, end);
   // A command that discards data is shown only together with its alternatives.
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
@@ -171,6 +179,7 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
       return [...advice, { text: `${next}. To let them try this one again, run`, command: `proxroll reject --lift --machine ${target}` }];
     }
     case 'problem':
+      if (advice.some(({ command = '' }) => command.startsWith('proxroll run'))) return advice;
       if (advice.length > 0) return [...advice, { text: 'scheduled runs keep trying' }];
       return [{ text: 'scheduled runs keep trying. To try now, run', command: `proxroll run ${target}` }];
     case 'other':

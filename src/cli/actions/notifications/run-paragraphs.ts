@@ -29,8 +29,10 @@ export async function addResultParagraphs(
   alarms: AlarmLog,
   runtime: Runtime | undefined,
 ): Promise<NotificationMessage> {
-  const result = describeResult(state, (await alarms.readMachines()).problems, runtime && (await describeOtherRuns(runtime, state)));
-  const week = runtime && (await readWeekSummary(runtime, state));
+  const { problems } = await alarms.readMachines();
+  const otherRuns = runtime === undefined ? [] : await describeOtherRuns(runtime, state);
+  const result = describeResult(state, problems, otherRuns);
+  const week = runtime && (await readWeekSummary(runtime, state, problems.length + otherRuns.length === 0));
   return { ...message, plain: week === undefined ? result : [...result, { level: 'success', headline: week.replace(/\.$/, '') }] };
 }
 

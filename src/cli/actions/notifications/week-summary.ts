@@ -10,7 +10,7 @@ import { summarizeWeek } from '../../../report/history/week-summary.ts';
 const weekMs = 7 * 86_400_000;
 
 /** This never rejects, because the result must go out anyway. */
-export async function readWeekSummary(runtime: Runtime | undefined, state: RunState): Promise<string | undefined> {
+export async function readWeekSummary(runtime: Runtime | undefined, state: RunState, isAllSolved: boolean): Promise<string | undefined> {
   if (runtime === undefined || state.trigger !== 'timer') return undefined;
   const isRoutine = (run: RunState): boolean =>
     run.trigger === 'timer' && startsMoreThanWeekly(findSchedule(runtime.config, getScheduleName(run))?.times ?? []);
@@ -23,7 +23,7 @@ export async function readWeekSummary(runtime: Runtime | undefined, state: RunSt
       const stored = await readRun(store, run);
       if (stored.readable) week.push(stored.state);
     }
-    return summarizeWeek(week, isRoutine);
+    return summarizeWeek(week, isRoutine, isAllSolved);
   } catch (error) {
     return `The runs of the last 7 days could not be read (${String(error)}).`;
   }
