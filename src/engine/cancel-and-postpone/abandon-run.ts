@@ -102,9 +102,10 @@ export async function endRunForRollback({ rollback, plan, by }: RollbackHandover
     );
   };
   await windDownRun(revertChanges, ending);
+  // The rollback takes new baselines of the guests, so it would take their damage for normal. A refresh ends the problems that it repairs.
+  const damaged = await checkHealthAfterCancellation(ending);
   await throwIfPauseOrCancelRequested(`the rollback of ${node} has only rejected the bad version`, context);
-  // The health of the machines is not checked, because the rollback is about to repair the damage.
-  await recordEndOfRun([], { ...omitUndefined({ by }), handedOver: node }, ending);
+  await recordEndOfRun(damaged, { ...omitUndefined({ by }), handedOver: node }, ending);
 }
 
 /** The LRM of a node that was offline when its HA maintenance ended is still blocked. The node may have come back since. */
