@@ -146,6 +146,8 @@ function listChangesToRevertAtPause(state: RunState, code: PauseCode, timeline: 
   // A guest that has ignored its shutdown may have been stopped by hand since, as its pause advised. The next window can be weeks away.
   const mayBeDown = (change: TemporaryGuestChange): boolean =>
     isTakenDownByRun(change, { run: state, timeline }) ||
+    // After its node's turn, no step would start a guest that stops late until the run ends.
+    (isReportedAsStopping(change) && nodesDone.some(({ node, stage }) => stage === undefined && node === getAwaitedMachine(change))) ||
     (code === 'window.closed' && (change.kind === 'guest-stopped' || listMovesOfGuest(state, change.vmid).at(-1)?.how === 'halt'));
   return temporaryChanges.filter(
     (change) =>
