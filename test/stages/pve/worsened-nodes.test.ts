@@ -172,3 +172,15 @@ expect: { run: ${run}, nodes: { pve2: { kernel: ${booted} } } }
 `);
     assert.match(log.join('\n'), /run paused.*pve3: it has stopped answering/);
   });
+
+test('the advice for a storage that no node reaches begins with its server', async () => {
+  const result = await run(`due: [pve2, pve3]
+storages: { nas: { type: nfs, shared: true, served-by: 120, nodes: [pve2, pve3] } }
+guests: { 120: { kind: lxc, name: nas, on: pve1, memory: 1GiB } }
+do: [{ when: pve/pve2/upgrade started, person: stops-guest, guest: 120 }]
+expect: { run: paused, pause: check.blocked }`);
+  assert.match(
+    String(listPauses(result)[0]?.advice),
+    /^make storage nas available again, because no node reaches it; check its server 10\.98\.0\.120 /,
+  );
+});

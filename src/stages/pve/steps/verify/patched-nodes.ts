@@ -39,6 +39,7 @@ import { isLasting, toKernelFailure } from '../../../../gates/kernels/kernel-rec
 import { readTurn } from '../../../../engine/turns/turn-state.ts';
 import { cmd, joinText, rich, type RichText } from '../../../../model/text/rich-text.ts';
 import { isOnlyRebootLeft } from '../../../../engine/outcome/turn-result.ts';
+import { explainStorageOutage } from '../../preflight-checks/nodes/storage-outage.ts';
 
 interface PatchedNode extends ObservedNode {
   readonly hasRebooted: boolean;
@@ -48,6 +49,7 @@ interface PatchedNode extends ObservedNode {
 
 interface JudgedNode extends PatchedNode {
   readonly verdict: NodeHealthVerdict;
+  readonly storages: NodeObservation['storages'];
 }
 
 /** Lists the nodes that have passed their `rejoin` step. Journals of every release have the baseline there. */
@@ -92,7 +94,7 @@ function judge(
     acceptedKernelErrors,
     ...more,
   });
-  return { ...patched, verdict };
+  return { ...patched, verdict, storages: observed.storages };
 }
 
 /**
@@ -139,7 +141,7 @@ export function readStoragesOfPatchedNodes(context: RunContext): Promise<Storage
   );
 }
 
-function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: PatchedNode, context: RunContext): Finding {
+function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: JudgedNode, context: RunContext): Finding {
   const { node, newKernel } = patched;
   if (isUnknown === true)
     return {
@@ -153,7 +155,10 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
           ? rich`check ${cmd`journalctl -k`} on ${node}, or set "kernel_errors: warn"`
           : `investigate the cause on ${node}`,
     };
-  const repair = area === 'ceph' ? findCephRepair(node, newKernel !== undefined) : 'fix the problems listed above';
+  const repair =
+    area === 'ceph'
+      ? findCephRepair(node, newKernel !== undefined)
+      : (findOutageRepair(key, patched, context) ?? 'fix the problems listed above');
   return {
     check: 'node-health',
     severity: 'blocker',
@@ -166,6 +171,12 @@ function toFinding({ area, headline, key, isUnknown }: NodeProblem, patched: Pat
     ),
     ...omitUndefined({ key }),
   };
+}
+
+/** If no node reaches a storage, its server is a likelier cause than the update. The cached status of guests is too old to name one. */
+function findOutageRepair(key: NodeProblem['key'], { storages }: JudgedNode, context: RunContext): RichText | undefined {
+  if (key?.kind !== 'storage' || !storages.known) return undefined;
+  return explainStorageOutage(key.names[0] ?? '', storages.value, [], context.getClusterState())?.advice;
 }
 
 /** After a new kernel, the driver is a likelier cause than the disk, and taking the OSDs out would move all their data. */
