@@ -168,7 +168,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
     onTimeout: createPauseOnTimeoutHandler(
       'clean-up.failed',
       (node, inTime) => `the snapshot of ${node} was not deleted${inTime}`,
-      "check the guest's task log in Proxmox VE",
+      "check the guest's task log in Proxmox VE, and raise deadlines.rejoin if its storage is only slow, as LVM is with saferemove",
     ),
   },
 );
