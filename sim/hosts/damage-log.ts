@@ -34,6 +34,9 @@ export class SimDamageLog {
 
   sample(): void {
     const nowMs = this.#world.timers.now();
+    // A node that begins to go down was broken until now, however long ago the last sample was.
+    for (const damage of this.#open)
+      if (this.#world.nodes.some(({ name, power }) => name === damage.node && power !== 'up')) damage.untilMs = nowMs;
     this.#open = this.#world.nodes.flatMap((node) =>
       (node.power === 'up' ? listBrokenParts(node, this.#world) : []).map((part) => {
         const known = this.#open.find((other) => other.node === node.name && other.kind === part.kind && other.name === part.name);

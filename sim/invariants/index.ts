@@ -74,7 +74,7 @@ export const invariants: readonly Invariant[] = [
   { number: 2, name: 'no guest stops unless its policy allows it', findViolation: checkGuestsKeptRunning },
   { number: 3, name: 'only one node is down at a time, and only one run changes it', findViolation: checkOneNodeAtATime },
   { number: 4, name: 'disruptive packages are upgraded only on an empty node', findViolation: checkEvacuatedBeforeUpgrade },
-  { number: 5, name: 'every change is journaled before it is made', findViolation: checkJournalWrittenFirst },
+  { number: 5, name: 'every change is journaled before it is made', findViolation: checkJournalWrittenFirst, seesAllRuns: true },
   { number: 6, name: 'no node is rebooted twice', findViolation: checkNodesRebootedOnce },
   { number: 7, name: 'temporary changes are reverted', findViolation: checkTemporaryChangesReverted },
   { number: 8, name: 'machines reported as patched are patched', findViolation: checkReportedNodesPatched },

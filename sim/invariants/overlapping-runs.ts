@@ -7,7 +7,17 @@ export function separateOverlappingRuns(history: RunHistory): readonly RunHistor
   const lifecycle = history.journal.filter(({ run, event }) => run !== undefined && event.type.startsWith('run.'));
   const passed = lifecycle.find(({ run, event }, index) => event.type === 'run.paused' && (lifecycle[index + 1]?.run ?? run) !== run);
   if (passed === undefined) return [history];
-  return [omitRuns(history, (run) => run !== passed.run), ...separateOverlappingRuns(omitRuns(history, (run) => run === passed.run))];
+  const runs = listRunWithRollbacks(passed.run, lifecycle);
+  const others = omitRuns(history, (run) => runs.includes(run));
+  return [omitRuns(history, (run) => !runs.includes(run)), ...separateOverlappingRuns(others)];
+}
+
+/** A rollback that takes over from a run inherits its temporary changes, so they are judged together. */
+function listRunWithRollbacks(first: string | undefined, lifecycle: RunHistory['journal']): readonly (string | undefined)[] {
+  const end = lifecycle.findIndex(({ run, event }) => run === first && event.type === 'run.abandoned' && event.handedOver !== undefined);
+  const next = end < 0 ? undefined : lifecycle[end + 1];
+  const isRollback = next?.event.type === 'run.began' && next.event.rollback !== undefined;
+  return [first, ...(isRollback ? listRunWithRollbacks(next.run, lifecycle) : [])];
 }
 
 function omitRuns(history: RunHistory, isOmitted: (run: string | undefined) => boolean): RunHistory {

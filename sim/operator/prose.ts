@@ -31,7 +31,7 @@ const remedies: readonly (readonly [RegExp, Remedy])[] = [
     /^(?:fix (?:the cause|the error|what)|repair it|bring (?:it|them) back first)|, (?:and )?fix (?:what|the cause)/,
     (it) => listRepairs(it),
   ],
-  [/^find (?:and fix )?the cause(?! and bring)/, (it) => listRepairs(it) ?? []],
+  [/^find (?:and fix )?the cause(?! and bring)/, (it) => [...(listRepairs(it) ?? []), ...startStorageServers(it)]],
   [/^make (?:the storage|storage (\S+)) available again/, restoreStorage],
   [/^make sure that corosync-qdevice is connected|missing node or QDevice back/, restoreVotes],
   [
@@ -108,6 +108,16 @@ function startCrashedDaemons({ problem, context: { world } }: Situation): readon
   const named = problem.evidence.split(/[\s,;]+/);
   const crashed = world.ceph.daemons.all.filter(({ type, id, state }) => state === 'failed' && named.includes(`${type}.${id}`));
   return crashed.map((daemon) => repair(() => world.ceph.daemons.start(daemon)));
+}
+
+/** The task log of a guest that could not start names the storage that it lacks. */
+function startStorageServers({ problem, context }: Situation): readonly AdviceAction[] {
+  const { world } = context;
+  const storages = listNamedGuests(problem.headline, context).flatMap(({ disks }) =>
+    disks.map(({ storage }) => world.storages.find(storage)),
+  );
+  const servers = world.guests.all.filter(({ vmid, up }) => !up && storages.some((storage) => storage?.servedBy === vmid));
+  return servers.map((server) => startGuest(server, context));
 }
 
 /** Told to look at the storage itself, the operator also finds the guest that serves or routes it. */

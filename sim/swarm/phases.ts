@@ -75,7 +75,8 @@ export function buildSwarmPhases(
       gracePeriodMs: chaosPhaseMs,
       repair: async (context, ending, problems) => {
         const usual = await operator.respond(context, problems);
-        const decision = habit.decide(usual, ending);
+        // The operator does not begin their rollback again instead of following the advice of its pause.
+        const decision = operator.rollbacks.isRunning ? usual : habit.decide(usual, ending);
         if (decision !== usual && typeof decision === 'object' && decision.kind === 'rolls-back')
           operator.rollbacks.requested = { decision, isAdvised: false };
         return decision;

@@ -96,8 +96,10 @@ function listReboots(record: WorldRecord, span: RunSpan): RunEffects['reboots'] 
   const ordered = listCommands(record, span).filter(({ action }) => action === 'reboot');
   const caused = new Set<string>();
   const happened = new Set<string>();
-  for (const { event, index } of facts.slice(span.from, span.to)) {
+  // An operator may reboot the node of a paused run during another run, whose facts are hidden.
+  for (const { event } of world.log.entries.slice(span.from, span.to))
     if (event.type === 'node.asked-to-reboot' || event.type === 'node.down') happened.add(event.node);
+  for (const { event, index } of facts.slice(span.from, span.to)) {
     if (event.type === 'machine' && !event.up) happened.add(event.machine);
     const name =
       event.type === 'node.down' && event.how === 'reboot' ? event.node : event.type === 'machine' && !event.up ? event.machine : undefined;
