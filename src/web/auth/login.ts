@@ -9,14 +9,14 @@ import { PveApiUnavailableError, createPveAccessApi, LoginRejectedError, type Pv
 import { formatPveApiTokenHeader, parsePveApiToken } from './api-token.ts';
 import { resolvePermissions, type AccountPermissions } from './permissions.ts';
 import { formatPveTicketCookieHeader, parsePveTicket } from './ticket.ts';
-import { listAuditableRows } from './token-rows.ts';
+import { listAuditableRows, type AuditableRows } from './token-rows.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
 
 export interface WebAccount {
   readonly name: string;
   readonly permissions: AccountPermissions;
   /** For an API token, the ids of the inventory's rows that it may see. */
-  readonly auditableRows?: ReadonlySet<string>;
+  readonly auditableRows?: AuditableRows;
 }
 
 export type LoginResult =

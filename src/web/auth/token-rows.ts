@@ -2,8 +2,14 @@
 import { getInventoryRowId, type InventoryRow } from '../../model/inventory/inventory.ts';
 import type { PveAccessApi } from './access-api.ts';
 
-/** Returns row ids. A machine outside the cluster has no ACL, so it is listed only for a token that may audit everything. */
-export async function listAuditableRows(client: PveAccessApi, rows: readonly InventoryRow[]): Promise<ReadonlySet<string>> {
+export interface AuditableRows {
+  readonly ids: ReadonlySet<string>;
+  /** True if an ACL hides any node or guest. */
+  readonly isRestricted: boolean;
+}
+
+/** A machine outside the cluster has no ACL, so it is listed only for a token that may audit everything. */
+export async function listAuditableRows(client: PveAccessApi, rows: readonly InventoryRow[]): Promise<AuditableRows> {
   const holds = async (privilege: string, path: string): Promise<boolean> => privilege in ((await client.getPermissions(path))[path] ?? {});
   const guests = await client.listAuditableGuests();
   const visible = rows.filter(({ vmid }) => vmid !== undefined && guests.has(vmid));
@@ -16,5 +22,6 @@ export async function listAuditableRows(client: PveAccessApi, rows: readonly Inv
     if (await holds('Sys.Audit', `/nodes/${row.name}`)) visible.push(row);
     else seesAll = false;
   }
-  return new Set([...visible, ...rows.filter(({ kind }) => seesAll && kind === 'machine')].map(getInventoryRowId));
+  const ids = new Set([...visible, ...rows.filter(({ kind }) => seesAll && kind === 'machine')].map(getInventoryRowId));
+  return { ids, isRestricted: !seesAll };
 }

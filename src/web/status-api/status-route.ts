@@ -41,11 +41,9 @@ export function createDashboardStatusRoute(
     if (getClusterVisibility(login.account.permissions) !== 'full')
       return buildErrorResponse(403, 'both the token and its user need the role PVEAuditor on /, with propagation');
     const data = await getViewData();
+    const { auditableRows = { ids: new Set<string>(), isRestricted: true } } = login.account;
     // Bad news has the status 200 too, because dashboards hide the values of any other response.
-    return buildJsonResponse(
-      200,
-      buildDashboardStatus(await readFacts(ports.store, data), login.account.auditableRows ?? new Set(), data.nowMs),
-    );
+    return buildJsonResponse(200, buildDashboardStatus(await readFacts(ports.store, data), auditableRows, data.nowMs));
   };
 }
 

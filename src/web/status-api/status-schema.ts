@@ -36,7 +36,7 @@ export const dashboardStatusSchema = z
     verdict: z.string().describe('Whether all is well, in one sentence.'),
     openProblems: count('The open problems of the machines that proxroll watches.'),
     failingSchedules: count('The schedules that have been failing to patch.'),
-    machines: count('The machines that are selected for patching. The following counts cover only these.'),
+    machines: count('The machines that are selected for patching, and that the token may audit. The following counts cover only these.'),
     unknownMachines: count('The machines whose data is missing, incomplete or stale. They count with their last known updates.'),
     restartsNeeded: count('The machines with an update that is installed, but not in use yet.'),
     outOfSupport: count('The machines whose release gets no more security updates.'),

@@ -3,12 +3,13 @@ import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 import { getInventoryRowId, type Inventory } from '../../model/inventory/inventory.ts';
-import { assessInventory, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
+import { assessInventory, isProblemOfRow, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ScheduleSummary } from './schedule-summary.ts';
 import { dashboardStates, statesNeedingAttention, type DashboardState, type DashboardStatus, type DashboardRow } from './status-schema.ts';
 import { summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
 import { judgeSite } from '../../report/updates/verdict.ts';
+import type { AuditableRows } from '../auth/token-rows.ts';
 
 /** A fact is `undefined` if it cannot be read. */
 export interface DashboardFacts {
@@ -19,12 +20,8 @@ export interface DashboardFacts {
   readonly schedules: ScheduleSummary | undefined;
 }
 
-/** @param visibleRows - The ids of the rows that the token may see. */
-export function buildDashboardStatus(
-  { runs, inventory, problems, schedules }: DashboardFacts,
-  visibleRows: ReadonlySet<string>,
-  nowMs: number,
-): DashboardStatus {
+export function buildDashboardStatus(facts: DashboardFacts, { ids, isRestricted }: AuditableRows, nowMs: number): DashboardStatus {
+  const { runs, inventory, problems, schedules } = isRestricted ? restrictFacts(facts, ids) : facts;
   const assessment = inventory && assessInventory(inventory, nowMs, problems);
   const totals = assessment?.totals;
   const openProblems = problems && omitRepeatedProblems(problems.filter(isWatched)).length;
@@ -42,7 +39,7 @@ export function buildDashboardStatus(
   return {
     needsAttention: statesNeedingAttention.some((candidate) => candidate === state),
     state,
-    verdict: verdictsByState[state] ?? judgeSite({ ...inventory, rows, problems, timer }, nowMs).headline,
+    verdict: verdictsByState[state] ?? judgeSite({ ...inventory, rows, problems, timer, isRestricted }, nowMs).headline,
     openProblems,
     failingSchedules: schedules?.failingSchedules,
     machines: totals?.enrolled,
@@ -57,7 +54,16 @@ export function buildDashboardStatus(
     lastRunOutcome: lastRun && getRunOutcome(lastRun),
     lastRunAt: formatTime(lastRun?.lastAtMs),
     nextRunAt: formatTime([...(schedules?.startsMs ?? [])].sort((a, b) => a - b)[0]),
-    rows: rows?.map(toDashboardRow).filter(({ id }) => visibleRows.has(id)),
+    rows: rows?.map(toDashboardRow).filter(({ id }) => ids.has(id)),
+  };
+}
+
+function restrictFacts({ inventory, problems, ...facts }: DashboardFacts, ids: AuditableRows['ids']): DashboardFacts {
+  const rows = inventory?.rows.filter((row) => ids.has(getInventoryRowId(row))) ?? [];
+  return {
+    ...facts,
+    inventory: inventory && { ...inventory, rows },
+    problems: inventory && problems?.filter((problem) => rows.some((row) => isProblemOfRow(problem, row))),
   };
 }
 
@@ -101,7 +107,7 @@ function classifyMachine({ row, counts, whyUnknown, isCommandOnly }: AssessedRow
 
 function classifyInventory(inventory: Inventory | undefined, nowMs: number): DashboardState {
   if (inventory === undefined || !isRecent(inventory.refreshedAtMs, nowMs)) return 'stale';
-  return inventory.guestListError === undefined ? 'ok' : 'partly-unknown';
+  return inventory.guestListError === undefined && inventory.rows.length > 0 ? 'ok' : 'partly-unknown';
 }
 
 function classifySchedules(summary: ScheduleSummary | undefined): DashboardState {

@@ -133,6 +133,15 @@ for (const [denied, expected] of [
     assert.deepEqual(rows.map(({ name }) => name).sort(), expected.split(' '));
   });
 
+test('the totals leave out a machine that the token may not audit', async (context) => {
+  const page = await openPage(context, {}, { 'dash@pve!status': { '/': auditor, '/nodes/pve2': noAccess } });
+  const rows = [buildNodeRow('pve1', { reading: readWithListsOf(beganAtMs) }), buildNodeRow('pve2', { readError: 'it does not answer' })];
+  await writeInventory(page.store, { refreshedAtMs: beganAtMs, history: [], rows });
+  const { machines, unknownMachines, state, verdict } = await readStatus(page);
+  assert.deepEqual([machines, unknownMachines, state], [1, 0, 'ok']);
+  assert.match(verdict, /that you can see/);
+});
+
 test('an error needs attention, for dashboards that ignore the HTTP status', async (context) => {
   const page = await openPage(context);
   for (const id of ['dash@pve!expired', 'root@pam!none'])
