@@ -59,6 +59,8 @@ export class SimAptState {
   readonly installedAtMs = new Map<string, number>();
   /** What dpkg's log says about each upgrade, by `name=version`. */
   readonly upgradeLog = new Map<string, SimPendingPackage & { readonly atMs: number }>();
+  /** False if `dpkg.log` is missing. */
+  hasLog = true;
   /** How far the machine's clock was off at that time, which shows in the times that the machine reports. */
   readonly clockOffsetsAtInstallMs = new Map<string, number>();
   /** The creation time of each `.dpkg-dist` file that dpkg left beside a modified conffile. */

@@ -12,6 +12,8 @@ import { unknownValue } from '../model/query-result.ts';
 import { formatShortList } from '../model/text/format.ts';
 import type { Ports } from '../ports/ports.ts';
 import { readKeptBackChanges } from './kept-back.ts';
+import type { PinnedUpdate } from '../model/packages/apt-policy.ts';
+import { getBlockedChange } from '../model/inventory/possible-fixes.ts';
 
 export interface MachineCves {
   /** The CVE ids in the changelogs of the pending updates. An update whose changelog was never requested has no entry. */
@@ -27,18 +29,18 @@ export interface MachineCves {
  */
 export async function readMachineCves(
   hostShell: HostShell,
-  available: PackageSet,
+  available: PackageSet & { readonly pinned?: readonly PinnedUpdate[] | undefined },
   previous: InventoryRow | undefined,
   ports: Pick<Ports, 'store' | 'clock'>,
   mayDownload: boolean,
 ): Promise<MachineCves> {
   const machine = hostShell.host.name;
   const changes = [...available.changes, ...(await readKeptBackChanges(hostShell, available.keptBack))];
-  const { withheld = [] } = available;
+  const { withheld = [], pinned = [] } = available;
   const read = (wanted: readonly PackageVersionChange[]) =>
     mayDownload ? fetchPendingCves(hostShell, wanted, ports, 0) : readCachedCves(ports.store, machine, wanted);
-  // The two lists may have different versions of one package, so they are read separately.
-  const changelogs = [...new Set([...(await read(changes)), ...(await read(withheld))])];
+  // The lists may have different versions of one package, so they are read separately.
+  const changelogs = [...new Set([...(await read(changes)), ...(await read(withheld)), ...(await read(pinned.map(getBlockedChange)))])];
   const nowMs = ports.clock.now();
   const offered = listPendingCveFixes(changelogs, nowMs);
   // Changelogs that were cached since the last inventory refresh are included. With `upgrade: security`, a run can read a changelog and
@@ -50,7 +52,7 @@ export async function readMachineCves(
   const offeredKeys = new Set(offered.map(getFixKey));
   const facts = earlier.every((fix) => offeredKeys.has(getFixKey(fix))) ? undefined : await readCodeInUse(hostShell);
   const pendingPackages = new Set(
-    [...[...available.changes, ...withheld].map(({ name }) => name), ...available.keptBack].map(stripArchitecture),
+    [...[...available.changes, ...withheld, ...pinned].map(({ name }) => name), ...available.keptBack].map(stripArchitecture),
   );
   return { changelogs, fixes: advanceCveFixes(earlier, { offered, pendingPackages, facts, nowMs }) };
 }

@@ -63,7 +63,7 @@ import type { RichText } from '../model/text/rich-text.ts';
 import { withRestartRisks } from '../stages/os-patching/restart-need/restart-risks.ts';
 import { findRestartObstacle } from '../model/restart-facts/restart-risks.ts';
 import { ociContainerSkipReason } from '../stages/os-patching/machine/command-only.ts';
-import { addReplacedFiles, noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
 import { recordFixes } from './record-fixes.ts';
 
 export interface InspectionContext {
@@ -123,7 +123,9 @@ async function inspectNode(
   const pins = updateWithheldVersions(valueOrDefault(facts.pending, emptyPackageSet), node.name, rejections.value);
   const pending = await readPinnedSimulation(hostShell, state, pins);
   if (!pending.known) return { ...row, readError: `cannot read its pending updates: ${pending.why}` };
-  const { changelogs, fixes } = await readMachineCves(hostShell, pending.value, previous, runtime.ports, fetchChangelogs);
+  const hidden = await readHiddenFixes(hostShell, 'apt', pending.value, fetchLists);
+  const { pinned, installed } = valueOrDefault(hidden, noHiddenFixes);
+  const { changelogs, fixes } = await readMachineCves(hostShell, { ...pending.value, pinned }, previous, runtime.ports, fetchChangelogs);
   const ceph = findPresentCeph(cluster);
   const outdatedCeph = ceph === undefined ? [] : listOutdatedCephDaemons(ceph, node);
   const systemReasons = [
@@ -134,8 +136,7 @@ async function inspectNode(
   const awaitsNextReboot = systemReasons.length === 0 && !rebootsNodeForFixes(runtime.config, node.name);
   const manualReboot =
     findRebootRemedy(node.name, cluster, runtime.config) ?? (awaitsNextReboot ? formatNodeRebootCommand(node.name) : undefined);
-  const hidden = await readHiddenFixes(hostShell, 'apt', pending.value, fetchLists);
-  await trackSecurityFixes(runtime.ports.store, host.name, valueOrDefault(hidden, noHiddenFixes).installed);
+  await trackSecurityFixes(runtime.ports.store, host.name, installed);
   const reasons = listRestartReasons(
     systemReasons,
     await readUnusedSecurityFixes(hostShell, runtime.ports.store, trackPendingUpdates(pending.value.changes)),
@@ -171,6 +172,7 @@ async function inspectNode(
     fetchLists,
     isContainer: false,
     runningKernel,
+    restartAdvice: manualReboot ?? formatNodeRebootCommand(node.name),
   };
   return addCveFixesToRow(await recordFixes({ ...row, reading, ...omitUndefined({ readError }) }, sources, runtime.ports.store), fixes);
 }
@@ -228,11 +230,12 @@ async function inspectGuestOrMachine(
     driver.name === 'apt' ? await runQueries(hostShell, { ...packageListAgeQueries, held: optionalQuery(heldPackagesQuery) }) : undefined;
   const rejected = driver.name === 'apt' ? await readRejectedVersions(hostShell, cluster) : knownValue(undefined);
   if (!rejected.known) return { patchStatus, row: { ...row, readError: rejected.why } };
+  const { pinned } = valueOrDefault(hidden, noHiddenFixes);
   const { changelogs, fixes } =
     driver.name === 'apt'
-      ? await readMachineCves(hostShell, observed.available, previous, runtime.ports, fetchChangelogs)
+      ? await readMachineCves(hostShell, { ...observed.available, pinned }, previous, runtime.ports, fetchChangelogs)
       : { changelogs: [], fixes: [] };
-  const restartReasons = addReplacedFiles(observed.restart, hidden);
+  const restartReasons = observed.restart;
   const reading: UpdateReading = {
     ...describePackages(
       observed.available,
@@ -250,7 +253,7 @@ async function inspectGuestOrMachine(
     ...omitUndefined({ rejectedVersions: rejected.value }),
   };
   const isContainer = machine.guest?.kind === 'lxc';
-  const sources = { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer };
+  const sources = { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer, restartAdvice: adviseRestart(machine) };
   return { patchStatus, row: addCveFixesToRow(await recordFixes({ ...row, reading }, sources, runtime.ports.store), fixes, isContainer) };
 }
 

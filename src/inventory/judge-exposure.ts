@@ -120,6 +120,7 @@ async function judgeRows(
       level,
       cause,
       sinceMs: exposure.sinceMs,
+      mayBeOrdinary: 'packages' in exposure ? exposure.mayBeOrdinary : undefined,
       runAtMs: hasOtherTimes ? undefined : run?.atMs,
       waitsFor: findAwaitedMachine(judgement, config),
       ...text,

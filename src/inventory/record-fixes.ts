@@ -3,14 +3,16 @@ import type { HostShell } from '../clients/core/command.ts';
 import { tryQuery } from '../clients/core/query.ts';
 import { readCodeInUse } from '../engine/cves/code-in-use.ts';
 import { listTrackedFixes } from '../engine/cves/unused-fixes.ts';
-import type { PackagesInUseFacts } from '../model/cves/fix-state.ts';
+import { isInstalledVersionInUse, type PackagesInUseFacts } from '../model/cves/fix-state.ts';
 import type { SourceUpdateCves } from '../model/cves/source-updates.ts';
 import { advanceFixHistory, needsPackageFacts, type FixObservation } from '../model/inventory/fix-history.ts';
-import type { FixVersion, InventoryRow, KeptBackFix, UpdateReading } from '../model/inventory/inventory.ts';
+import type { FixVersion, InventoryRow, KeptBackFix, PossibleFix, UpdateReading } from '../model/inventory/inventory.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import type { StateStore } from '../ports/store.ts';
 import type { PackageManagerDriver } from '../stages/os-patching/package-managers/driver.ts';
 import { noHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { addPossibleFixes, classifyBlockedUpdates, wasUnobserved } from '../model/inventory/possible-fixes.ts';
+import type { RichText } from '../model/text/rich-text.ts';
 
 type ReadRow = InventoryRow & { readonly reading: UpdateReading };
 
@@ -22,14 +24,19 @@ export interface FixSources extends Pick<FixObservation, 'isContainer' | 'runnin
   readonly previous: InventoryRow | undefined;
   /** True if this refresh has tried to fetch the package lists. */
   readonly fetchLists: boolean;
+  readonly restartAdvice: RichText;
 }
 
 export async function recordFixes(row: ReadRow, sources: FixSources, store: StateStore): Promise<ReadRow> {
-  const { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer, runningKernel } = sources;
-  const { installed, keptBack, replacedFiles } = valueOrDefault(hidden, noHiddenFixes);
-  const namingCves = changelogs.flatMap(({ cves, packages }) => (valueOrDefault(cves, []).length > 0 ? packages : []));
+  const { hostShell, driver, hidden, changelogs, previous, fetchLists, isContainer, runningKernel, restartAdvice } = sources;
+  const { installed, keptBack, pinned = [], held: onHold = [], untraced = [], oldCode } = valueOrDefault(hidden, noHiddenFixes);
+  const earlier = previous?.reading?.possibleFixes ?? [];
+  const notOffered = hidden.known
+    ? onHold
+    : changelogs.flatMap(({ packages }) => packages.filter(({ name }) => row.reading.keptBack.includes(name)));
+  const blocked = classifyBlockedUpdates([...notOffered, ...pinned], changelogs, previous?.fixHistory?.open ?? []);
   const reading: UpdateReading = {
-    ...addKeptBackFixes(row.reading, [...namingCves.filter(({ name }) => row.reading.keptBack.includes(name)), ...keptBack]),
+    ...addKeptBackFixes(row.reading, [...blocked.fixes, ...keptBack]),
     ...(driver.securityMarks === 'none' ? { marksNoFixes: true } : {}),
   };
   const observation: FixObservation = {
@@ -39,11 +46,30 @@ export async function recordFixes(row: ReadRow, sources: FixSources, store: Stat
     isContainer,
     runningKernel,
   };
-  const facts = needsPackageFacts(previous, observation) ? await readPackageFacts(hostShell, driver, replacedFiles) : undefined;
+  const hasSuspects = untraced.length > 0 || earlier.some(({ state }) => state === 'needs-restart');
+  const facts = hasSuspects || needsPackageFacts(previous, observation) ? await readPackageFacts(hostShell, driver, oldCode) : undefined;
+  const fixHistory = advanceFixHistory(previous, observation, facts);
+  if (!hidden.known) return { ...row, reading: markFixesAsUnknown(reading, hidden.why, earlier), fixHistory };
+  const suspects = [
+    ...earlier.filter(({ state }) => state === 'needs-restart'),
+    ...untraced.filter((one) => wasUnobserved(one, fixHistory)),
+  ];
+  const unused = [...new Set(suspects.map(({ name }) => name))].filter(
+    (name) => facts === undefined || !isInstalledVersionInUse(name, facts),
+  );
+  const held = blocked.unknown
+    .filter(({ name, pinnedIn }) => pinnedIn !== undefined || row.reading.heldPackages.includes(name))
+    .filter(({ name }) => !keptBack.some((fix) => fix.name === name));
+  return { ...row, reading: addPossibleFixes(reading, { held, oldCode: oldCode ?? unused, restartAdvice }, earlier), fixHistory };
+}
+
+function markFixesAsUnknown(reading: UpdateReading, why: string, possibleFixes: readonly PossibleFix[]): UpdateReading {
   const looksHealthy = reading.restartReasons.known && reading.restartReasons.value.length === 0;
-  const restartReasons =
-    !hidden.known && looksHealthy ? unknownValue(`its security fixes cannot be listed: ${hidden.why}`) : reading.restartReasons;
-  return { ...row, reading: { ...reading, restartReasons }, fixHistory: advanceFixHistory(previous, observation, facts) };
+  return {
+    ...reading,
+    ...(looksHealthy && { restartReasons: unknownValue(`its security fixes cannot be listed: ${why}`) }),
+    ...(possibleFixes.length > 0 && { possibleFixes }),
+  };
 }
 
 /** That kernel may have been installed long before the first refresh. */
@@ -71,12 +97,12 @@ function addKeptBackFixes(reading: UpdateReading, fixes: readonly KeptBackFix[])
 async function readPackageFacts(
   hostShell: HostShell,
   driver: PackageManagerDriver,
-  replacedFiles: HiddenFixes['replacedFiles'],
+  oldCode: HiddenFixes['oldCode'],
 ): Promise<PackagesInUseFacts | undefined> {
   if (driver.securityMarks !== 'none') return (driver.readPackagesInUse ?? readCodeInUse)(hostShell);
   const packages = await tryQuery(hostShell, driver.installedQuery);
   if (!packages.known) return undefined;
   const installed = new Map(packages.value.map(({ name, version }) => [name, { version, sourceVersion: version }]));
-  const outdated = knownValue(replacedFiles?.known === true && replacedFiles.value.length === 0 ? [] : [...installed.keys()]);
+  const outdated = knownValue(oldCode?.length === 0 ? [] : [...installed.keys()]);
   return { installed, changedSinceBoot: outdated, outdatedInMemory: outdated };
 }

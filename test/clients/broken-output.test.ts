@@ -20,7 +20,7 @@ const mayBeSilent = new Set([
   ...['bootEndingsQuery', 'bootKernelsQuery'],
   ...['unlockedDatasetsQuery', 'unlockedItemsQuery', 'containerUnlockedItemsQuery'],
   ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
-  ...['dnfSecurityAdvisoriesQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
+  ...['dnfSecurityAdvisoriesQuery', 'dnfStreamBuildsQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',

@@ -146,14 +146,14 @@ test('an update behind a pin counts like a held one, and the advice names the pi
   assert.deepEqual(await refresh(program), ['0 days: a possible security fix for libssl3 is not installed yet']);
 });
 
-test('old code after an update of apk shows in the row until a restart, and alarms nobody', async () => {
+test('old code after an update of apk shows in the row until a restart, and gets a monthly reminder', async () => {
   const program = await createProgram({ pending: [apkUpdate], system: 'alpine' });
   await refresh(program);
   await program.runs();
   assert.deepEqual(await refresh(program), ['0 days: a possible security fix for libssl3 is installed, but not in use until a restart']);
   const row = await refreshRow(program);
   const { label, level } = summarizeMachine(assessInventoryRow(row, program.clock.now()), undefined, program.clock.now());
-  assert.deepEqual([label, level, judgeAfterAMonth(row, program).level], ['restart needed', 'routine', 'row-only']);
+  assert.deepEqual([label, level, judgeAfterAMonth(row, program).level], ['restart needed', 'routine', 'choice']);
   getGuestSystem(program).bootedAtMs = program.world.timers.now();
   assert.deepEqual(await refresh(program), []);
 });
@@ -180,4 +180,60 @@ test('an Alpine kernel that is installed but not booted needs a restart', async 
     labels.push(summarizeMachine(assessInventoryRow(row, program.clock.now()), undefined, program.clock.now()).label);
   }
   assert.deepEqual(labels, ['restart needed', 'up to date', 'up to date']);
+});
+
+for (const [name, shown] of [
+  ['libssl3', 'libssl3.so.1'],
+  ['py3-requests', 'py3-requests'],
+])
+  test(`old code after somebody else's update of ${name} on Alpine is an exposure until a restart`, async () => {
+    const program = await createProgram({ pending: [{ ...apkUpdate, name }], system: 'alpine', services: ['fail2ban.service'] });
+    await installByHand(program, getGuestSystem(program));
+    await refresh(program);
+    await program.clock.pass(3.5 * dayMs);
+    assert.deepEqual(await refresh(program), [`3 days: a possible security fix for ${shown} is installed, but not in use until a restart`]);
+    const { level, cause } = judgeAfterAMonth(await refreshRow(program), program);
+    assert.deepEqual([level, cause], ['choice', 'manual-restart']);
+    getGuestSystem(program).bootedAtMs = program.world.timers.now();
+    assert.deepEqual(await refresh(program), []);
+  });
+
+const possiblyUnused = '0 days: a possible security fix for libssl3t64 is installed, but not in use until a restart';
+
+for (const [what, update, isWatched, before, after] of [
+  ['a fix gets its restart', fix, false, [unused], []],
+  ['an update from before the first refresh may be a fix, and causes no restart', ordinary, false, [possiblyUnused], [possiblyUnused]],
+  ['an ordinary update of a watched machine is no exposure', ordinary, true, [], []],
+] as const)
+  test(`without dpkg's log, ${what}`, async () => {
+    const program = await createProgram({ pending: [update] });
+    const system = getGuestSystem(program);
+    system.apt.hasLog = false;
+    if (isWatched) await refresh(program);
+    await installByHand(program, system);
+    assert.deepEqual(await refresh(program), before);
+    await program.runs();
+    assert.deepEqual(await refresh(program), after);
+    system.bootedAtMs = program.world.timers.now();
+    assert.deepEqual(await refresh(program), []);
+  });
+
+test('a package that dnf has taken past its advisory may have brought that fix', async () => {
+  const program = await createProgram({ pending: [fix], system: 'fedora' });
+  await installByHand(program, getGuestSystem(program));
+  getGuestSystem(program).apt.installed.set('libssl3t64', '3.5.1-3');
+  assert.deepEqual(await refresh(program), [possiblyUnused]);
+});
+
+test('a held update whose changelog stays unreadable may be a fix', async () => {
+  const program = await createProgram({
+    pending: [
+      { ...ordinary, changelog: 'missing' },
+      { ...ordinary, name: 'vim' },
+    ],
+    held: ['libssl3t64', 'vim'],
+  });
+  assert.deepEqual(await refresh(program), []);
+  await program.clock.pass(3.5 * dayMs);
+  assert.deepEqual(await refresh(program), ['3 days: a possible security fix for libssl3t64 is blocked by a package hold']);
 });

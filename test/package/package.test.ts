@@ -195,10 +195,12 @@ test('enabling the service means its weekly timer, which then also begins at onc
   for (const wanted of ['timers.target', 'proxroll.service']) assert.ok(directives('proxroll.timer').includes(`WantedBy=${wanted}`));
 });
 
-test('sends the plan before a run only where the timer is enabled, including by an earlier release', () => {
+test('the hourly check runs only where a timer is enabled, including by an earlier release', () => {
+  assert.ok(directives('proxroll-updates.timer').includes('Upholds=proxroll-announce.timer'));
   assert.ok(directives('proxroll.timer').includes('Upholds=proxroll-announce.timer'));
   const timer = directives('proxroll-announce.timer');
   assert.ok(timer.includes('PartOf=proxroll.timer'));
+  assert.ok(timer.includes('PartOf=proxroll-updates.timer'));
   assert.equal(timer.includes('[Install]'), false);
 });
 

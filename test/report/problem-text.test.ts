@@ -94,6 +94,7 @@ test('a problem names the missing fix that it explains, and no other', () => {
     addMissingFixes([{ ...base, kind }], [{ ...verdict, ...changes }]).flatMap((one) => describeProblem(one, at(20, 0)).details)[1];
   for (const kind of ['damage', 'worse', 'failure', 'unpatched'] as const)
     assert.equal(word(kind), 'A security fix has been missing since 1 Apr.');
+  assert.equal(word('failure', { mayBeOrdinary: true }), 'A security fix may have been missing since 1 Apr.');
   assert.equal(word('repository', { cause: 'unreadable' }), 'A security fix may have been missing since 1 Apr.');
   assert.deepEqual(
     [word('copy'), word('failure', { vmid: 105 }), word('failure', { level: 'expected' })],

@@ -59,13 +59,10 @@ export class SimSystemd {
       });
     repeatDaily(clock, '06:25', () => this.#refresh());
     // The real timer asks every hour. Asking twice a day saves time, and still shows a notice that is repeated.
-    for (const time of ['05:02', '17:02'])
-      repeatDaily(clock, time, () => {
-        if (!this.#isTimerStopped) void this.run(['notify', 'plan']);
-      });
+    for (const time of ['05:02', '17:02']) repeatDaily(clock, time, () => void this.run(['notify', 'plan']));
   }
 
-  /** Stops `proxroll.timer` and the timers that are part of it. The daily refresh goes on. Returns a function that starts it again. */
+  /** Stops `proxroll.timer` and its queue. The daily refresh and the hourly check go on. Returns a function that starts it again. */
   stopTimer(): () => void {
     this.#isTimerStopped = true;
     this.#cancelQueueTimer?.();

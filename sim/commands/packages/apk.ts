@@ -25,6 +25,13 @@ export function printPinnedUpdates(process: SimProcess): number {
   return 0;
 }
 
+export function printChangeTimes(process: SimProcess): number {
+  const { installedAtMs } = process.node.apt;
+  process.out(`${Math.floor(Math.max(0, ...installedAtMs.values()) / 1000)}`);
+  for (const [name, atMs] of installedAtMs) if (name.startsWith('py3-')) process.out(`${Math.floor(atMs / 1000)} python ${name}`);
+  return 0;
+}
+
 export function simulateApk(process: SimProcess): number | Promise<number> {
   const { argv, node, world } = process;
   const ended = (): number => {

@@ -33,7 +33,9 @@ export function printPastUpgrades(process: SimProcess): number {
   for (const { name, from, to, origin, changelog, atMs } of node.apt.upgradeLog.values()) {
     const isFix = /-security/i.test(origin) || (typeof changelog !== 'string' && changelog.length > 0);
     if (atMs >= sinceMs)
-      process.out(`${name.replace(/:.*/, '')} ${from} ${to}${changelog === 'missing' ? '' : ` ${to}${isFix ? '!' : ''}`}`);
+      process.out(
+        `${name.replace(/:.*/, '')} ${node.apt.hasLog ? from : `@${Math.floor(atMs / 1000)}`} ${to}${changelog === 'missing' ? '' : ` ${to}${isFix ? '!' : ''}`}`,
+      );
   }
   return 0;
 }

@@ -44,8 +44,9 @@ import { printUnlockedItems } from '../storage/unlocked.ts';
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
 import { aptPolicyScript } from '../../../src/clients/apt/pinned-fixes.ts';
 import { apkPinnedUpdatesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/pinned-updates.ts';
-import { printPinnedUpdates } from '../packages/apk.ts';
+import { printChangeTimes, printPinnedUpdates } from '../packages/apk.ts';
 import { pastUpgradesScript } from '../../../src/clients/apt/past-upgrades.ts';
+import { apkChangeTimesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/change-times.ts';
 
 /** The simulated systemd passes on its arguments as they are. */
 const escapedHookSupervisorScript = escapeDollarSignsForSystemd(hookSupervisorScript);
@@ -71,6 +72,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   // A simulated machine has no apt preferences of its own.
   if (flag === '-c' && script === aptPolicyScript) return 0;
   if (flag === '-c' && script === apkPinnedUpdatesScript) return printPinnedUpdates(process);
+  if (flag === '-c' && script === apkChangeTimesScript) return printChangeTimes(process);
   if (flag === '-c' && script === loadedFilesScript) return printLoadedFiles(process);
   if (flag === '-c' && script === serviceFilesScript) return printServiceFiles(process);
   if (flag === '-c' && script === escapedHookSupervisorScript) return simulateHookSupervisor(process);

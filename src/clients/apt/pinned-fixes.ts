@@ -1,9 +1,8 @@
 /**
- * Finds the security fixes that the machine's own apt preferences hide. No simulation mentions them, because they are not candidates.
+ * Finds the possible fixes that the machine's own apt preferences hide. No simulation mentions them, because they are not candidates.
  * proxroll's pins exist only within its own calls of apt, so they do not show here. Source: `man apt_preferences`, seen with apt 2.6.
  */
-import type { KeptBackFix } from '../../model/inventory/inventory.ts';
-import { selectPinnedFixes, type AptPolicy, type PolicyRepository } from '../../model/packages/apt-policy.ts';
+import { selectPinnedUpdates, type AptPolicy, type PinnedUpdate, type PolicyRepository } from '../../model/packages/apt-policy.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
 import {
@@ -39,9 +38,9 @@ printf '%s\\n' "$tables" | awk '
   line == 5 { shown = installed != "(none)" && $1 != "***" && $1 "" != candidate ""; if (shown) print name, installed, candidate }
   line >= 5 && shown'`;
 
-export const pinnedFixesQuery: Query<readonly KeptBackFix[]> = textQuery(
+export const pinnedFixesQuery: Query<readonly PinnedUpdate[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'sh', '-c', aptPolicyScript, 'apt-policy'),
-  (text, source) => (text.trim() === '' ? [] : selectPinnedFixes(parsePolicy(text, source))),
+  (text, source) => (text.trim() === '' ? [] : selectPinnedUpdates(parsePolicy(text, source))),
 );
 
 function parsePolicy(text: string, source: CommandOutputOrigin): AptPolicy {

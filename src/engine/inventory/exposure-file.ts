@@ -12,6 +12,7 @@ const verdictSchema = z.object({
   level: z.enum(exposureLevels),
   cause: z.enum(exposureCauses),
   sinceMs: z.number(),
+  mayBeOrdinary: z.literal(true).optional(),
   runAtMs: z.number().optional(),
   waitsFor: z.string().optional(),
   summary: z.string(),

@@ -84,6 +84,7 @@ const rowSchema = z.object({
   exclusion: z.enum(['not-enrolled', 'excluded', 'unsupported']).exactOptional(),
   hold: z.object({ path: text, node: text.exactOptional(), untilMs: timeMs.exactOptional() }).exactOptional(),
   isStopped: z.literal(true).exactOptional(),
+  lastRunningAtMs: timeMs.exactOptional(),
   runningSinceMs: timeMs.exactOptional(),
   unreadableSinceMs: timeMs.exactOptional(),
   reinstalls: z.object({ packages: z.array(text), firstSeenAtMs: timeMs, firstRunAtMs: timeMs, lastRunAtMs: timeMs }).exactOptional(),
@@ -99,6 +100,9 @@ const rowSchema = z.object({
       unnamedUpdates: count.exactOptional(),
       marksNoFixes: z.literal(true).exactOptional(),
       keptBack: z.array(text),
+      possibleFixes: z
+        .array(z.object({ name: text, state: z.enum(['held', 'needs-restart']), firstSeenAtMs: timeMs, pinnedIn: text.exactOptional() }))
+        .exactOptional(),
       keptBackFixes: z
         .array(updateSchema.pick({ name: true, from: true, to: true }).extend({ pinnedIn: text.exactOptional() }))
         .exactOptional(),

@@ -109,6 +109,7 @@ function shortenReading(reading: UpdateReading, length: number): UpdateReading {
     restartReasons: mapQueryResult(restartReasons, (reasons) => reasons.slice(0, length)),
     ...omitUndefined({
       rejectedVersions: rejectedVersions?.slice(0, length),
+      possibleFixes: reading.possibleFixes?.slice(0, length),
       keptBackFixes: reading.keptBackFixes?.filter(({ name }) => keptBack.slice(0, length).includes(name)),
     }),
   };

@@ -14,6 +14,7 @@ import { listExposures, type Exposure } from './exposure.ts';
 import type { ExposureCause, ExposureLevel } from './exposure-verdict.ts';
 import { getInventoryRowId, type InventoryRow } from './inventory.ts';
 import { isRecent } from './status.ts';
+import { hasRunLately, isBetweenUses, regularUseMs, wasStartedWithin } from './part-time-guests.ts';
 
 const dayMs = 86_400_000;
 const graceAfterRunMs = 3 * dayMs;
@@ -21,10 +22,6 @@ const graceAfterRunMs = 3 * dayMs;
 export const graceWithoutRunMs = 167 * 3_600_000;
 /** A node's next kernel brings a reboot anyway, so a fix may wait this long for one. */
 export const kernelIntervalMs = 30 * dayMs;
-/** A guest that was started this recently is in use, although the daily refresh finds it stopped. */
-const dailyUseMs = dayMs;
-/** The fixes of a guest that is started every week keep their age while it is off. */
-const regularUseMs = 8 * dayMs;
 
 /** A schedule, as it applies to one machine. */
 export interface MachineSchedule {
@@ -92,15 +89,8 @@ function decide(exposure: Exposure, row: InventoryRow, fromMs: number, facts: Ex
   const { nowMs, clusterHolds } = facts;
   const excuse = (level: ExposureLevel, cause: ExposureCause): Decision => ({ level, cause, countsFromMs: nowMs });
   if (!row.enrolled || row.exclusion !== undefined) return excuse('row-only', 'none');
-  if (row.isStopped === true && !wasStartedWithin(dailyUseMs, row, facts))
-    return {
-      level: 'row-only',
-      cause: 'none',
-      countsFromMs: facts.isRefresh && !wasStartedWithin(regularUseMs, row, facts) ? nowMs : fromMs,
-    };
-  // Most updates of apk leave old code running, and nothing says which of them are fixes.
-  if (exposure.kind === 'needs-restart' && exposure.mayBeOrdinary === true)
-    return { level: 'row-only', cause: 'manual-restart', countsFromMs: exposure.sinceMs };
+  if (row.isStopped === true && !isBetweenUses(row, nowMs))
+    return { level: 'row-only', cause: 'none', countsFromMs: facts.isRefresh && !hasRunLately(row, nowMs) ? nowMs : fromMs };
 
   const ownHoldEndMs = row.hold === undefined ? -Infinity : (row.hold.untilMs ?? Infinity);
   const choice = findChoice(exposure);
@@ -140,8 +130,9 @@ function isExcusedByNewTimetable(exposure: Exposure, row: InventoryRow, facts: E
   return next !== undefined && (facts.wasTimerOff !== true || next.atMs - facts.nowMs <= 7 * dayMs);
 }
 
-function wasStartedWithin(periodMs: number, { runningSinceMs = -Infinity }: InventoryRow, { nowMs }: ExposureFacts): boolean {
-  return nowMs - runningSinceMs < periodMs;
+/** No run restarts a machine for an update that is not known to be a fix. */
+function needsManualRestart({ manualRestartAdvice, mayBeOrdinary }: Extract<Exposure, { kind: 'needs-restart' }>): boolean {
+  return manualRestartAdvice !== undefined || mayBeOrdinary === true;
 }
 
 function isUnfinishedRun(obstacle: MachineSchedule['obstacle']): obstacle is 'paused-run' | 'drain' {
@@ -178,7 +169,7 @@ function findEndingRun(exposure: Exposure, row: InventoryRow, fromMs: number, fa
   if (exposure.kind === 'unreadable') return isUnchecked(row, facts) && !facts.isRefreshFailing ? install(fromMs) : undefined;
   if (exposure.kind === 'needs-restart') {
     const installedAtMs = install(fromMs)?.atMs ?? fromMs;
-    if (exposure.manualRestartAdvice === undefined) return findRun('restarts', installedAtMs - 1, facts);
+    if (!needsManualRestart(exposure)) return findRun('restarts', installedAtMs - 1, facts);
     return row.kind === 'node' ? findRun('restarts', installedAtMs + kernelIntervalMs, facts) : undefined;
   }
   if (exposure.kind !== 'withheld' || !isKernelWait(exposure)) return install(fromMs);
@@ -207,7 +198,7 @@ function findCause(exposure: Exposure, row: InventoryRow, run: ScheduledRun | un
   if (exposure.kind === 'left-out') return 'setting';
   if (exposure.kind === 'needs-restart') {
     const isNeverRestarted = facts.schedules.length > 0 && !facts.schedules.some(({ restarts }) => restarts);
-    if (exposure.manualRestartAdvice !== undefined || isNeverRestarted) return 'manual-restart';
+    if (needsManualRestart(exposure) || isNeverRestarted) return 'manual-restart';
   }
   const obstacle = (run?.schedule ?? facts.schedules.find((schedule) => isUnfinishedRun(schedule.obstacle)))?.obstacle;
   if (exposure.kind === 'unreadable') return isUnchecked(row, facts) ? 'no-refresh' : isUnfinishedRun(obstacle) ? obstacle : 'unreadable';
@@ -224,5 +215,5 @@ function findMachineCause(exposure: Exposure, row: InventoryRow, run: ScheduledR
   if (row.isStopped === true) return 'off-during-runs';
   if (row.skipReason !== undefined) return 'skipped';
   if (facts.wasTimerOff === true && run.atMs < facts.nowMs) return 'timer-was-off';
-  return wasStartedWithin(Math.min(regularUseMs, facts.nowMs - run.atMs), row, facts) ? 'off-during-runs' : 'none';
+  return wasStartedWithin(Math.min(regularUseMs, facts.nowMs - run.atMs), row, facts.nowMs) ? 'off-during-runs' : 'none';
 }

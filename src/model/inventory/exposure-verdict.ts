@@ -49,6 +49,8 @@ export interface ExposureVerdict {
   readonly level: ExposureLevel;
   readonly cause: ExposureCause;
   readonly sinceMs: number;
+  /** True if the missing updates are not known to be security fixes. */
+  readonly mayBeOrdinary?: true | undefined;
   /** The start of the run that ends the exposure, or should have. */
   readonly runAtMs?: number | undefined;
   /** The lead node, if the fix waits for it. */

@@ -25,7 +25,7 @@ export type MissingFixReason =
   | { readonly kind: 'needs-restart'; readonly manualRestartAdvice?: RichText }
   | { readonly kind: 'kernel-pinned'; readonly kernel: string };
 
-/** `sinceMs` is never in the future, and `packages` begins with the oldest fix. With apk, the updates `mayBeOrdinary`. */
+/** `sinceMs` is never in the future, and `packages` begins with the oldest fix. Updates that nothing classifies `mayBeOrdinary`. */
 export type Exposure = { readonly sinceMs: number } & (
   | (MissingFixReason & { readonly packages: readonly string[]; readonly mayBeOrdinary?: true })
   | { readonly kind: 'out-of-support'; readonly release: Release }
@@ -39,7 +39,14 @@ export function findExposure(row: InventoryRow, nowMs: number): Exposure | undef
 
 /** Returns one exposure for each reason, oldest first. A machine that is stopped or unreadable keeps the fixes that it last lacked. */
 export function listExposures(row: InventoryRow, nowMs: number): readonly Exposure[] {
-  return [...listEndOfSupport(row, nowMs), ...listUndoneFixes(row), ...listMissingFixes(row), ...listUnreadable(row, nowMs)]
+  const missing = listMissingFixes(row);
+  return [
+    ...listEndOfSupport(row, nowMs),
+    ...listUndoneFixes(row),
+    ...missing,
+    ...listPossibleFixes(row, missing),
+    ...listUnreadable(row, nowMs),
+  ]
     .map((exposure) => ({ ...exposure, sinceMs: Math.min(exposure.sinceMs, nowMs) }))
     .sort((a, b) => a.sinceMs - b.sinceMs);
 }
@@ -58,7 +65,8 @@ export function explainUnreadable(row: InventoryRow, nowMs: number): string | un
 
 /** One failed refresh is no exposure yet. */
 function listUnreadable(row: InventoryRow, nowMs: number): readonly Exposure[] {
-  const why = explainUnreadable(row, nowMs);
+  const wasUnreadable = row.isStopped === true && row.unreadableSinceMs !== undefined;
+  const why = wasUnreadable ? 'it could not be read when it last ran' : explainUnreadable(row, nowMs);
   const sinceMs = row.unreadableSinceMs ?? row.reading?.readAtMs ?? row.checkedAtMs ?? nowMs;
   return why === undefined || nowMs - sinceMs <= maxInventoryAgeMs ? [] : [{ kind: 'unreadable', why, sinceMs }];
 }
@@ -86,6 +94,23 @@ function listMissingFixes({ reading, fixHistory }: InventoryRow): readonly Expos
     packages: [...names],
     ...omitUndefined({ mayBeOrdinary: reading.marksNoFixes }),
   }));
+}
+
+/** A held update gets a few refreshes in which its changelog may arrive. One restart ends all waits for it, so later ones add nothing. */
+function listPossibleFixes({ reading }: InventoryRow, missing: readonly Exposure[]): readonly Exposure[] {
+  if (reading?.possibleFixes === undefined) return [];
+  const { possibleFixes, readAtMs, manualRestartAdvice } = reading;
+  const counted = possibleFixes.filter(({ state, firstSeenAtMs }) =>
+    state === 'held'
+      ? readAtMs - firstSeenAtMs > maxInventoryAgeMs
+      : !missing.some(({ kind, sinceMs }) => kind === state && sinceMs <= firstSeenAtMs),
+  );
+  return counted.flatMap((fix): readonly Exposure[] => {
+    const { state: kind, pinnedIn, firstSeenAtMs: sinceMs } = fix;
+    const alike = counted.filter((other) => other.state === kind && other.pinnedIn === pinnedIn);
+    const details = kind === 'held' ? omitUndefined({ pinnedIn }) : omitUndefined({ manualRestartAdvice });
+    return fix === alike[0] ? [{ kind, ...details, sinceMs, packages: alike.map(({ name }) => name), mayBeOrdinary: true }] : [];
+  });
 }
 
 function explainMissingFix(

@@ -70,7 +70,9 @@ export interface InventoryRow {
   readonly isStopped?: true;
   /** When a refresh first found the guest running after a stop. It outlasts the next stop. */
   readonly runningSinceMs?: number;
-  /** Since when no refresh could tell which fixes the machine lacks. A guest that is stopped has no such time. */
+  /** When a guest that is now stopped was last found running. */
+  readonly lastRunningAtMs?: number;
+  /** Since when no refresh could tell which fixes the machine lacks. It outlasts only a short stop. */
   readonly unreadableSinceMs?: number;
   readonly reinstalls?: Reinstalls;
 }
@@ -161,6 +163,8 @@ export interface UpdateReading {
   readonly keptBack: readonly string[];
   /** Those of `keptBack` whose update is a security fix. The field is missing if there are none. */
   readonly keptBackFixes?: readonly KeptBackFix[];
+  /** Oldest first. The field is missing if there are none. */
+  readonly possibleFixes?: readonly PossibleFix[];
   /** The packages on hold (`apt-mark hold`), with or without an update. */
   readonly heldPackages: readonly string[];
   /** Why the machine needs a restart. The list is empty if it needs none. */
@@ -176,6 +180,14 @@ export interface UpdateReading {
 export interface KeptBackFix extends Pick<PendingUpdate, 'name' | 'from' | 'to'> {
   /** The files or the setting in which the owner has pinned the package. */
   readonly pinnedIn?: string;
+}
+
+/** An update that is not in use, and of which nothing says whether it is a security fix. */
+export interface PossibleFix extends Pick<KeptBackFix, 'pinnedIn'> {
+  /** A package, or with apk also a file. */
+  readonly name: string;
+  readonly state: 'held' | 'needs-restart';
+  readonly firstSeenAtMs: number;
 }
 
 /** `unclassified` means that the vendor does not say which of its updates fix vulnerabilities, as is the case with Proxmox. */

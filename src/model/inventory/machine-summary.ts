@@ -130,10 +130,10 @@ function describeManualWork(
   if (kernelPin !== undefined) return 'it stays on an old kernel';
   if (row.reading?.rejectedVersions !== undefined) return 'it uses a rejected version';
   if (exposures.some(outlastsRuns)) return 'a security fix is held back';
-  // A node gets its restart with the next kernel, and with apk the old code is not known to lack a fix.
-  const awaitsKernel =
-    row.kind === 'node' && !exposures.some(({ kind, sinceMs }) => kind === 'needs-restart' && nowMs - sinceMs > kernelIntervalMs);
-  if (awaitsKernel || row.reading?.marksNoFixes === true) return undefined;
+  // A node gets its restart with the next kernel, and old code that is not known to lack a fix may wait as long.
+  const waiting = exposures.flatMap((exposure) => (exposure.kind === 'needs-restart' ? exposure : []));
+  const isUncertain = row.reading?.marksNoFixes ?? (waiting.length > 0 && waiting.every(({ mayBeOrdinary }) => mayBeOrdinary));
+  if ((row.kind === 'node' || isUncertain) && waiting.every(({ sinceMs }) => nowMs - sinceMs <= kernelIntervalMs)) return undefined;
   return needsRestart === true && row.reading?.manualRestartAdvice !== undefined ? 'no run restarts it' : undefined;
 }
 

@@ -16,6 +16,7 @@ import { assessInventory } from './status.ts';
 import { isSameGuest } from '../records/guest-fingerprint.ts';
 import { explainUnreadable } from './exposure.ts';
 import { isLeftAlone } from './machine-summary.ts';
+import { hasRunLately } from './part-time-guests.ts';
 
 /**
  * Classifies an update as a security fix, another update, or unclassified. Debian and Ubuntu publish security fixes in a separate
@@ -64,6 +65,7 @@ export function mergeInventoryRow(fresh: InventoryRow, previous: InventoryRow | 
       fingerprint: fresh.fingerprint && { ...previous.fingerprint, ...fresh.fingerprint },
       fixHistory: (reading && fresh.fixHistory) ?? previous.fixHistory ?? fresh.fixHistory,
       runningSinceMs: selectRunningTime(fresh, previous),
+      lastRunningAtMs: fresh.isStopped && selectLastRunningTime(fresh, previous),
     }),
     cveFixes: reading === undefined ? previous.cveFixes : fresh.cveFixes,
   };
@@ -82,8 +84,14 @@ export function findContinuedRow(fresh: InventoryRow, stored: InventoryRow | und
 
 /** Records since when the machine's missing fixes have been unknown, if they are. */
 export function addUnreadableTime(row: InventoryRow, previous: InventoryRow | undefined, nowMs: number): InventoryRow {
-  if (explainUnreadable(row, nowMs) === undefined) return row;
+  const outlastsStop = row.isStopped === true && previous?.unreadableSinceMs !== undefined && hasRunLately(row, nowMs);
+  if (!outlastsStop && explainUnreadable(row, nowMs) === undefined) return row;
   return { ...row, unreadableSinceMs: Math.min(previous?.unreadableSinceMs ?? nowMs, nowMs) };
+}
+
+function selectLastRunningTime(fresh: InventoryRow, previous: InventoryRow): number | undefined {
+  const atMs = previous.isStopped === true ? previous.lastRunningAtMs : previous.checkedAtMs;
+  return atMs === undefined ? undefined : Math.min(atMs, fresh.checkedAtMs ?? atMs);
 }
 
 function selectRunningTime(fresh: InventoryRow, previous: InventoryRow): number | undefined {

@@ -12,11 +12,12 @@ export function addMissingFixes(problems: readonly MachineProblem[], verdicts: r
     const { isUnconfirmed: _isUnconfirmed, ...shown } = problem;
     const oldest = reportable.find((verdict) => isExplainedByProblem(verdict, [shown]));
     if (oldest === undefined) return problem;
-    const { sinceMs, cause, steps } = oldest;
+    const { sinceMs, cause, steps, mayBeOrdinary } = oldest;
+    const isCertain = mayBeOrdinary !== true && !uncertainCauses.includes(cause);
     const obstacle = cause === 'rejected' ? 'rejection' : cause === 'none' || cause === 'skipped' ? 'problem' : 'other';
     return {
       ...problem,
-      facts: { ...problem.facts, missingFix: { sinceMs, isCertain: !uncertainCauses.includes(cause), obstacle, steps } },
+      facts: { ...problem.facts, missingFix: { sinceMs, isCertain, obstacle, steps } },
     };
   });
 }

@@ -31,13 +31,51 @@ export interface PolicyRepository {
 /** This is `Pin-Priority: never`, with which Ubuntu lists the repositories that need a subscription. */
 const disabledPriority = -32_768;
 
-export function selectPinnedFixes({ pins, codenames, packages }: AptPolicy): readonly KeptBackFix[] {
-  return packages.flatMap((policy) => {
+export interface PinnedUpdate extends KeptBackFix {
+  /** It is set if only the changelog can tell whether this is a fix, and is the newest version that the pin allows. */
+  readonly unclassifiedAfter?: string;
+}
+
+export function selectPinnedUpdates({ pins, codenames, packages }: AptPolicy): readonly PinnedUpdate[] {
+  return packages.flatMap((policy): readonly PinnedUpdate[] => {
     const { name, installed, candidate } = policy;
-    const to = isProxmoxKernelPackage(name) ? findNewestKernel(policy) : findNewestFix(policy, codenames);
-    const isHidden = to !== undefined && compareVersions(to, installed) > 0 && compareVersions(to, candidate) > 0;
-    return isHidden ? { name, from: installed, to, pinnedIn: locatePin(stripArchitecture(name), pins) } : [];
+    const allowed = compareVersions(candidate, installed) > 0 ? candidate : installed;
+    const fix = isProxmoxKernelPackage(name) ? findNewestKernel(policy) : findNewestFix(policy, codenames);
+    const update = isProxmoxKernelPackage(name) ? undefined : findNewestUpdate(policy, codenames);
+    const to = [fix, update].find((version) => version !== undefined && compareVersions(version, allowed) > 0);
+    if (to === undefined) return [];
+    // The changelog of a kernel's metapackage is not read, and every kernel counts as a fix.
+    const isFix = to === fix || name.startsWith('linux-image-');
+    return [
+      { name, from: installed, to, pinnedIn: locatePin(stripArchitecture(name), pins), ...(isFix ? {} : { unclassifiedAfter: allowed }) },
+    ];
   });
+}
+
+/** Returns the newest version from the vendor and the release that the package follows. */
+function findNewestUpdate({ candidate, offers }: PackagePolicy, codenames: readonly string[]): string | undefined {
+  const enabled = offers.filter(({ repository }) => repository.priority !== disabledPriority);
+  // A point release removes the pinned version from its repository, so the likeliest one stands in.
+  const likeliest = [
+    enabled.filter(({ version }) => version === candidate),
+    enabled.filter(
+      ({ repository }) => codenames.includes(getRelease(repository)) && isBackports(repository) === candidate.includes('~bpo'),
+    ),
+  ].find(({ length }) => length > 0);
+  const [followed] = (likeliest ?? enabled).map(({ repository }) => repository).sort((a, b) => b.priority - a.priority);
+  if (followed === undefined) return undefined;
+  return enabled.find(
+    ({ repository }) =>
+      repository.priority >= followed.priority && [getVendor, getRelease, isBackports].every((get) => get(repository) === get(followed)),
+  )?.version;
+}
+
+function getRelease({ codename }: Pick<PolicyRepository, 'codename'>): string {
+  return codename.replace(/-.*/, '');
+}
+
+function isBackports({ suite }: PolicyRepository): boolean {
+  return suite.includes('-backports');
 }
 
 /** Every kernel of a series counts as a fix, but not one from a repository with a lower priority, such as that for tests. */
@@ -52,12 +90,12 @@ function findNewestFix({ candidate, offers }: PackagePolicy, codenames: readonly
   if (fix === undefined) return undefined;
   const followed = offers.filter(({ version }) => version === candidate);
   const isOfDistribution = ({ repository }: (typeof offers)[number]): boolean =>
-    getVendor(repository) === getVendor(fix.repository) && !repository.suite.includes('-backports');
+    getVendor(repository) === getVendor(fix.repository) && !isBackports(repository);
   return followed.length === 0 || followed.some(isOfDistribution) ? fix.version : undefined;
 }
 
 function isSecurityRepository({ priority, suite, codename, label }: PolicyRepository, codenames: readonly string[]): boolean {
-  const isOwnRelease = codenames.length === 0 || codenames.includes(codename.replace(/-.*/, ''));
+  const isOwnRelease = codenames.length === 0 || codenames.includes(getRelease({ codename }));
   return isOwnRelease && priority !== disabledPriority && [suite, codename, label].some((field) => /-security$/i.test(field));
 }
 

@@ -84,6 +84,7 @@ function redactReading(reading: UpdateReading): UpdateReading {
       marksNoFixes: reading.marksNoFixes,
       unnamedUpdates,
       kernelPin,
+      possibleFixes: reading.possibleFixes?.map(({ state, firstSeenAtMs }) => ({ name: '', state, firstSeenAtMs })),
       keptBackFixes: reading.keptBackFixes?.map(() => ({ name: '', from: '', to: '' })),
       rejectedVersions: reading.rejectedVersions?.map(() => ''),
     }),

@@ -3,14 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { WorldSpec } from '../../../sim/world/spec.ts';
 import { formatPlainTextBody } from '../../../src/model/notifications/message.ts';
-import { getDayNumber } from '../../year/local-time.ts';
+import { getDayNumber, repeatDaily } from '../../year/local-time.ts';
 import { container, installUnattended } from './unattended-site.ts';
 
 const wiki = container('wiki', 'pve1');
 const nightly = 'guests.patch: { type:ct: true }\nschedules: { nightly: { schedule: [daily 03:00], targets: [type:ct] } }';
 
 async function install(guests: NonNullable<WorldSpec['guests']> = { 110: wiki }) {
-  const site = await installUnattended({ nodes: { pve1: {} }, guests }, '', nightly);
+  const site = await installUnattended(
+    { nodes: { pve1: {} }, guests },
+    '',
+    guests[110]?.kind === 'qemu' ? nightly.replaceAll(':ct', ':vm') : nightly,
+  );
   site.repositories.publishSecurityFix(
     'libssl3t64',
     site.world.guests.all.flatMap(({ inside }) => inside ?? []),
@@ -53,6 +57,31 @@ test('a held package and a release without support are reported once', async () 
   assert.deepEqual(site.listReports(), ['10 old runs a release without support', '10 wiki lacks security fixes']);
   assert.match(site.readWarnings(), /Upgrade it to a supported release[^]*apt-mark unhold libssl3t64/);
 });
+
+function runDuringOfficeHours({ program, world }: Awaited<ReturnType<typeof install>>): void {
+  const guest = world.guest(110);
+  repeatDaily(program.clock, '08:00', (day) => {
+    if (![2, 3].includes(day % 7)) void world.execute(world.node('pve1'), [guest.kind === 'lxc' ? 'pct' : 'qm', 'start', '110'], '');
+  });
+  repeatDaily(
+    program.clock,
+    '18:00',
+    () => void world.execute(world.node('pve1'), [guest.kind === 'lxc' ? 'pct' : 'qm', 'stop', '110'], ''),
+  );
+}
+
+for (const [what, guest, isTimerOn, expected] of [
+  ['with the timer off', {}, false, ['19 wiki lacks security fixes']],
+  ['with a held package', { inside: { held: ['libssl3t64'] } }, true, ['12 wiki lacks security fixes']],
+  ['that cannot be read', { kind: 'qemu', agent: false }, false, ['19 wiki cannot be checked for security fixes']],
+] as const)
+  test(`a guest that runs only during office hours is reported once: ${what}`, async () => {
+    const site = await install({ 110: { ...wiki, status: 'stopped', onBoot: false, ...guest } });
+    if (!isTimerOn) site.systemd.stopTimer();
+    runDuringOfficeHours(site);
+    await site.until(20);
+    assert.deepEqual(site.listReports(), expected);
+  });
 
 test('a refresh that keeps failing is reported', async () => {
   const site = await install();

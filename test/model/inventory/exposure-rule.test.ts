@@ -114,11 +114,18 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
     (day) => ({ row: { isStopped: true, runningSinceMs: (day - 0.9) * dayMs } }),
     '1 expected, 10 overdue off-during-runs',
   ],
-  ['a guest that has run once', () => ({ row: { isStopped: true, runningSinceMs: dayMs } }), '1 expected, 2 row-only'],
+  ['a guest that has run once', () => ({ row: { isStopped: true, runningSinceMs: dayMs } }), '1 expected, 5 row-only'],
   [
     'a guest that rests for a weekend',
     (day) => ({ row: { isStopped: true, runningSinceMs: ((day === 7 || day === 8 ? 6 : day) - 0.9) * dayMs } }),
-    '1 expected, 7 row-only, 9 expected, 10 overdue off-during-runs',
+    '1 expected, 10 overdue off-during-runs',
+  ],
+  [
+    'the first weekend of a guest that runs on weekdays',
+    (day) => ({
+      row: day === 6 || day === 7 ? { isStopped: true, lastRunningAtMs: 5 * dayMs } : day > 7 ? { runningSinceMs: 8 * dayMs } : {},
+    }),
+    '1 expected, 6 row-only, 8 expected, 10 overdue off-during-runs, 16 overdue none',
   ],
   ['a drain', () => ({ schedules: [every(7, { obstacle: 'drain' })] }), '1 expected, 10 overdue drain'],
   [
