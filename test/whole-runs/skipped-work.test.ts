@@ -126,6 +126,13 @@ test('a refresh drops the advice to remove a node that has returned', async () =
   );
 });
 
+test('an obstacle has not ended just because its node is offline', async () => {
+  const program = await makeSite({ 120: { name: 'web', on: 'pve2', config: { usb0: 'host=1234:5678' } } }, '');
+  await fireTimer(program);
+  program.world.nodeWentDown('pve2', 'power');
+  assert.match(await refreshProblems(program), /^pve2: pve2 is offline/m);
+});
+
 test('a refresh does not advise ending the HA maintenance of a paused run', async () => {
   const program = await makeSite({ 110: wiki, 120: { name: 'web', on: 'pve2', ha: { state: 'started' } } }, patchWiki);
   const service = program.world.ha.services.find('vm:120');

@@ -31,7 +31,11 @@ export function recheckNodeObstacle(
     // No check sees that a refresh fails.
     if (checks.includes('packages') && rows.find((row) => row.title === title)?.lastListRefresh?.error !== undefined) return work;
     const schedule = findSchedule(runtime.config, work.schedule ?? defaultScheduleName)?.settings;
-    const now = findRemainingObstacle(title, checks, cluster, { ...applyRunSchedule(runtime.config, schedule), windows: [] });
+    // The other checks cannot see the obstacles of an offline node.
+    const now = findRemainingObstacle(title, [...checks, 'online'], cluster, {
+      ...applyRunSchedule(runtime.config, schedule),
+      windows: [],
+    });
     if (now === undefined) {
       const advice = toAdviceSteps(
         rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
