@@ -22,12 +22,27 @@ export function punctuate(text: string): string {
     .join('');
 }
 
-export function toSentence(text: string): string {
+/** apt repeats its error for each repository. */
+export function omitFurtherFetchErrors(text: string): string {
+  return text.replace(/(Failed to fetch .{1,300}?) \/ Failed to fetch .*?(\)?)$/, '$1$2');
+}
+
+export function toSentence(clauses: string): string {
+  const text = omitFurtherFetchErrors(clauses);
   return `${capitalize(punctuate(text))}${/[.!?\u2026]$/.test(text) ? '' : '.'}`;
 }
 
+/** Advice gives a setting in parentheses. A reader without the manual also needs its file. */
+function explainSettings(text: string): string {
+  return text
+    .replace(/\((?:set )?((?:guests|nodes)\.\S+: [^()]+?)(?: in \/etc\/proxroll\/config\.yaml)?\)/, '(set $1 in /etc/proxroll/config.yaml)')
+    .replaceAll('), or ', '); or ');
+}
+
 export function toInstructions(steps: readonly AdviceStep[]): readonly AdviceStep[] {
-  return steps.map(({ text, command }, index) =>
-    command === undefined ? { text: toSentence(text) } : { text: capitalize(punctuate(text)) || (index === 0 ? 'Run' : ''), command },
-  );
+  return steps
+    .map((step) => ({ ...step, text: explainSettings(step.text) }))
+    .map(({ text, command }, index) =>
+      command === undefined ? { text: toSentence(text) } : { text: capitalize(punctuate(text)) || (index === 0 ? 'Run' : ''), command },
+    );
 }

@@ -7,7 +7,7 @@ import { continuesAction, type AdviceStep } from '../../model/text/advice-steps.
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { toInstructions, toSentence } from '../../model/text/sentences.ts';
+import { omitFurtherFetchErrors, toInstructions, toSentence } from '../../model/text/sentences.ts';
 import { formatPastDate, formatPastPeriod, formatPastTime } from './past-times.ts';
 
 /** A machine that `waits` may well work, but only a person can end its problem. With `none`, nobody has to hurry. */
@@ -108,7 +108,7 @@ function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
-    return evidence === undefined ? omitFurtherFetchErrors(headline) : `${headline} (${quote(evidence)})`;
+    return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
   if (faultyPool !== undefined) return headline;
   return problem.kind === 'failure'
     ? `its update had broken it (${quoteFirstSymptom(evidence)})`
@@ -122,11 +122,6 @@ function quoteFirstSymptom(evidence: string): string {
 
 function quote(evidence: string): string {
   return toSingleLine(omitFurtherFetchErrors(evidence).replaceAll('; ', ', '), maxEvidenceLength).replace(/,? \S{0,30}\u2026$/, '…');
-}
-
-/** apt repeats its error for each repository. */
-function omitFurtherFetchErrors(text: string): string {
-  return text.replace(/(Failed to fetch .{1,300}?) \/ Failed to fetch .*?(\)?)$/, '$1$2');
 }
 
 function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowMs: number): string | undefined {
