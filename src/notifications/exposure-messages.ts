@@ -78,7 +78,7 @@ function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup):
   const describe = ({ machine, summary }: ExposureVerdict): string =>
     isAlike ? capitalizeSentence(summary) : `${getShortName(machine)}: ${summary}`;
   const paragraph: Paragraph = {
-    ...nameMachines(titles, ...describeCondition(first?.cause, isReminder ? 'still ' : '')),
+    ...nameMachines(titles, ...describeCondition(verdicts, isReminder ? 'still ' : '')),
     details: [
       ...(first === undefined ? [] : [`${describe(first)}.`]),
       ...(isReminder || first?.level === 'overdue' ? describeAge(first?.cause, age) : []),
@@ -93,10 +93,12 @@ function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup):
   return { ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' };
 }
 
-function describeCondition(cause: ExposureCause | undefined, still: string): readonly [string, string] {
+function describeCondition(verdicts: readonly ExposureVerdict[], still: string): readonly [string, string] {
+  const cause = verdicts[0]?.cause;
   if (cause === 'out-of-support') return [`${still}runs a release without support`, `${still}run releases without support`];
   if (cause === 'unreadable' || cause === 'no-refresh')
     return [`${still}cannot be checked for security fixes`, `${still}cannot be checked for security fixes`];
+  if (verdicts.every(({ mayBeOrdinary }) => mayBeOrdinary)) return [`may ${still}lack security fixes`, `may ${still}lack security fixes`];
   return [`${still}lacks security fixes`, `${still}lack security fixes`];
 }
 
