@@ -68,8 +68,8 @@ alerts all all-except alloc allow allow-downgrades allow-insecure allow-releasei
 allowunauthenticated alone alongside alpine already already-rolled-back already-there alrm also alter alternative although always
 ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
 ansi_colors_disabled answer answered answering answers any any-plan anything anyway aof apache apart api api.err.devicebusy
-api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-upgrade
-appear appeared appears application applications applied applies apply applychanges applying approval approve approved
+api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-times
+apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval approve approved
 approved-plans approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-policy
 apt-status apt.conf apt_config arch architecture archive archive-space archive_prefix archives are args argument arguments argv
 arm arm-ha arm-wake-timer around array arrive arrived as aside ask asked asked-by askedatms asks assert assign assistant
@@ -126,8 +126,8 @@ detached detail details detected determine determined dev device device-roles de
 differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname
 disable disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards
 disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt
-disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-upgrade
-dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
+disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams
+dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
 down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
 dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused drained draining
 drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain
@@ -142,34 +142,34 @@ evidence exactly example exceed exceeded exceeds except exclude exclude-dir excl
 exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes
 executing exist exists exit exitcode exited expand expands expect expected expects expire expired expires explain export exporter
 exporter-flag exporter_build_info exporters exposes exposure.json ext4 extendedkeyusage extension extensions external extfile
-extra extra-time f f1 f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel
-failed-later failed-service failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall
-fallback fallen falls false far faster fat fault faults fdb feature features fedora fell fell-back fence fenced fencing fetch
-fetch.failed fetched fetching few fewer fewest fi figures file file-server filename files files.has files.left files.log
-files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding
-findings findmnt fine fingerprint finish finished finishes finishing fired firewall firing firmware firmwaretimestampmonotonic
-first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder
-folders follow follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
-force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
-form-data form-string format formerr found found-done four fourth fragmentpath free free-space freeze freezes fri friday from
-frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function further further-advice fuse g
-g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi gib git
-give give-up give_up given gives giving gks glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone
-gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg grub
-grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off
-guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported
-guest-left guest-locks guest-moved guest-moves guest-policy guest-rollback guest-state guest-stopped guest-sync guest.arrived
-guest.leaving guest.locked guest.lost guest.stays guest.unresponsive guestlisterror guestrollback guests guests-after
-guests-at-risk guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance
-ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request
-ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt
-hamigrate hand hand-over handing handler handling handover handshake hang hangs haos happen happened happening happens hard
-hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers heading
-heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held held-packages
-held-up help here hex hi hibernated hidden high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir
-hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent
-hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours
-household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd id id_ed25519
+extra extra-time f f1 f3 f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere
+failed-kernel failed-later failed-service failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure
+failures fall fallback fallen falls false far faster fat fault faults fdb feature features fedora fell fell-back fence fenced
+fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures file file-server filename files files.has files.left
+files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter find findgrubdefaultkernel
+finding findings findmnt fine fingerprint finish finished finishes finishing fired firewall firing firmware
+firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags
+flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
+force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
+foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth fragmentpath free free-space
+freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function
+further further-advice fuse g g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent
+gets getting ghost gi gib git give give-up give_up given gives giving gks glibc global globoff gluster glusterfs go go-ahead go-w
+goal goes goes-on going gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group
+groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt
+gu guard guard-off guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status
+guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy guest-rollback guest-state guest-stopped
+guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays guest.unresponsive guestlisterror guestrollback guests
+guests-after guests-at-risk guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha
+ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on
+ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half
+half-installed halt hamigrate hand hand-over handing handler handling handover handshake hang hangs haos happen happened happening
+happens hard hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers
+heading heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held
+held-packages held-up help here hex hi hibernated hidden high history hit hold hold_paths holder holds holdtexts home
+home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key
+host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour
+hours household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd id id_ed25519
 id_like id_net_name identified identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores
 ignoresigpipe image images images.filter implicit import important imported impossible in in-flight in-progress in-use inactive
 inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
@@ -186,21 +186,21 @@ kernel kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinne
 kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value
 kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings
 keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts knownvalue knows
-kubernetes-drain kver kvm64 l label lack lacks lang languages large large_omap_objects larger largest last last-check last-copy
-last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes
-lead_days lead_node leads least leave leaves leaving left left-out left-to-ha leftover leftovers legacy length less let lets level
-levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited
-limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
-limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linkaddresses
-linked links linstor linux linux-headers linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys
-list-timers list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists
-listsnapshot little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value
-loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned
-loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked
-locked-out locks lockwait log log-read logfiles logged logger logging logicalreferenced login loginctl logins loglevelmax logout
-logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command
-lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks luksdump lvcreate
-lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large large_omap_objects larger largest last
+last-check last-copy last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead
+lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-out left-to-ha leftover leftovers legacy
+length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts
+lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent
+limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger
+link linkaddresses linked links linstor linux linux-headers linux-image linux-image-amd64 list list-backups list-boots list-jobs
+list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow
+lists listsnapshot little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader
+loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan
+loan.returned loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost
+lockdown locked locked-out locks lockwait log log-read logfiles logged logger logging logicalreferenced login loginctl logins
+loglevelmax logout logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost
+lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks
+luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-hold machine-version machines machines.json
 machines.name.host made madison mail mail-from mail-rcpt mailerror main mainpid maintainer maintainers maintenance
 maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
@@ -213,14 +213,14 @@ member members membership memory memory_reserve_percent memorybytes memtotal men
 message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error
 mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration
 migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes mirror mirrors misplaced missed missing
-missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify module modules
-modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor
-monitoring monitors month more most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests
-moved moves moving mp ms much multipart multipath multipathd must muted mv my n naccept name name-server name.key named namei
-namely nameopt names namescves narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices needrestart
-needrestart-ver needs needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net net_id
-net_setup_link netstat network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel
-new_kernel new_kernel_series_days new_vmid newer newer-snapshots newest newest-on-zfs newkey newly next next-boot next-run
+missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify modularitylabel
+module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled
+monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move
+move-guests moved moves moving mp ms much multipart multipath multipathd must muted mv my n naccept name name-server name.key
+named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices
+needrestart needrestart-ver needs needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net
+net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel
+new_kernel new_kernel_series_days new_vmid newer newer-snapshots newermt newest newest-on-zfs newkey newly next next-boot next-run
 next-schedule next_entry nextelapseusecrealtime nf nfc nfs nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run
 no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
 no-options no-pager no-quorum no-refresh no-release-info no-remove no-return no-space no-subscription no-trial
@@ -253,9 +253,9 @@ pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps perio
 persists person personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed
 pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi
 php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back
-pinnedfornextboot pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place
-placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform
-please plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
+pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt
+pkgcache place placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner
+plans platform please plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
 pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
 pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive posix possible possible-failure
 possibly possibly-worse post post-invoke post-invoke-success postgres postgresql postgresql-17 postinst postpone postponed power
@@ -276,11 +276,11 @@ prune-backups pruning prw ps psql pub public publickey published pubout purge pu
 puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager
 pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1
 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
-pveversion pwd pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
+pveversion pwd py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
 qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
 qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
 quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise
-ran rand random raspbian raw rbd rc-service rc-status rc.starting rdb re-enable re-enabled reach reachable reached reaches
+ran rand random raspbian raw rb rbd rc-service rc-status rc.starting rdb re-enable re-enabled reach reachable reached reaches
 reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
 reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only
 reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
@@ -306,86 +306,86 @@ restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.wi
 restarting restartingunits restarts restartsec restoration restore restored restores restoring restrict restricted result
 result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused retry_minutes
 retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused reverse review
-revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlse rlsf rm rmdir rng0 rocky role roles roll
-roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling rolling-back rom
+revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky role roles
+roll roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling rolling-back rom
 romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes routine row row-only
-row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began
-run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known running.value runningkernel
-runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety said sake
-samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state save_env saved saved-state
-saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job
-scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type sealed search
-searched second seconds secret secret-store secrets section secure security security-fix security-fixes security-updates sed see
-seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate separately series serve served
-server serverauth servers serves servfail service service-files service-type service.d service.killed services serving session
-sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid setting settings settled setup setuptools
-several severity sf sh sha-1 sha-224 sha256 sha256sum shamir share shared shares shell shellerror shift shipped short shortens
-shortly should show show-error show-keys show-user showformat showhold showmanual shown shows shrink shut shut-down shut-guests
-shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by
-signing signs sigterm silence silenced silences silent similar simulate simulated since sincems single site site-packages
-site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest
-slowly small smaller_pgp_num smallest smallstep smart-passed smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot
-snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft
-soft-reboot softrebootscount software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source
-source_monotonic_timestamp sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest
-special specify spent spice split split-brain splitcommandlineatspaces sport spvetest sqlite sqlite3 squid src srcpkgcache srv
-srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror
-sshd sshfs ssl-reqd sst sta stable stage stages stale stall stalled standalone standby standby-replay start start+1
-start-and-remove start-guests start-here start-job start-operation start-osds start-update started starting starts starttls
-startup stat state state.startedat state.status states static static_configs stats status status-abbrev status-fd status-status
-stay stayed stays stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting step.done step.retried step.started
-steps steps.planned still still-up stop stop-daemons stop-guests stop-nodes stop-or-pause stop-osds stopped stopped-for-rollback
-stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers storage.cfg storage_servers storages
-store stored stores stranded strange strict string strongswan strongswan-charon structure stuck sub subj subject subjectaltname
-subjectkeyidentifier subnet subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful
-successfully such sudo sudoers suitable suite suites suits sum summary sun sunday superseded supervise supervisorctl supervisord
-support support_end supported supports sure survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch
-switch-off switched sync sync-direction synced synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread
-system system-site-packages systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup
-systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id
-systemd_user_unit systems t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp
-team tee telegram telemetry_changed tell template temporarily temporary ten tenth term test test-builtin tested testing tests text
-text.matchall text.split textquery than that thaw thawed the their theirs them themselves then there these they thick thin
-thin_pool_autoextend_threshold thing things thinpool thinpools third third-party this those three threshold through throw throws
-thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off
-timer-property timer-was-off timers timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals
-to to_jsonb today together token told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old
-too_few_pgs took tool tools top top-most total touch towards tpm tpm2-pin tr tracking tracks traffic transaction transfer
-transfers transient transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby
-triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying tteck tu1 tue
-tuesday tunnel turn turn.doubtful turn.interrupted turn.skipped turn.undone turned turning turns twelve twice two two-factor
-two-node two_node tx1 type typeconfig types typical typo tz tzif u u+x uap uas ubuntu ubuntuesm ucf-dist ucsta udev udevadm udp
-udplisteners udpports uefi ui uid ulimit umask umount un unable uname unattended unattended-upgrade unattended-upgrades
-unattended-upgrades.service unattended_upgrades unauthorised unavailable unavailable-resources unavailable_storages uncertain
-unchanged unchecked unchecked_storage unclassified unclear unconfirmed undecided undef undeletable under under-way understood undo
-undo.failed undoes undoing undone undrain undrain.not-ready unexpected unexpectedly unexplained unfinished unfinished-run
-unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate
-units unix unknown unknown-package unknownvalue unless unlimited unlisted unload unlock unlock-and-remove unlocked unlocks
-unmarked unmask unmasked unmount unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel
-unpinned-interfaces unplanned unprivileged unprotected unproven unreachable unread unread-changelog unreadable
-unreadablestateerror unrecognised unrecorded-kill unsafe unscheduled unseen unselected unset unset-group unsetting unstable
-unsuitable unsupported untested until until-acting until-resumed untilms untold untouched untried unusable unused unverified up
-up-again up-to-date update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json
-updatecerts updatecommand updated updateinfo updates updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete
-upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb
-usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses
-usesdatabases using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated
-value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose verification verified verified-update
-verify verifying version version.rejected version_codename version_id versions veth vga vgname vgpu view virtiofs virtual
-visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmids vmlist vms vnc vnets.cfg void
-volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump vzdump.conf vzdump.cron
-vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits wake-at
-wake-server wal want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog watched watching
-way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down were wg
-what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why
-why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks
-with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld
-withheldcommand withhold within without without-effect word words words.push work work-left work-remaining work.postponed
-work.remaining worked worker workers working workloads works world worse would writable write write-code-cache write-rejections
-writes writing written wrong wrote wt www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
-x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs
-zfs-initramfs zfs-mount.service zfs-pool zfs-stopped zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd
-zvols zypper
+row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby rule ruled rules rules.cfg run run-index.json run.abandoned
+run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known running.value
+runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety
+said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state save_env saved
+saved-state saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled
+scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type
+sealed search searched second seconds secret secret-store secrets section secure security security-fix security-fixes
+security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
+separately series serve served server serverauth servers serves servfail service service-files service-type service.d
+service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid
+setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum shamir share shared shares shell
+shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold showmanual shown
+shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign
+signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate simulated
+since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips
+slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed smartctl smb smbd.service
+smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json
+snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone
+something soon sooner sort sortbitwise sorted source source_monotonic_timestamp sourcelist sourceparts sources sources-switched
+space spaces spare spares sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport
+spvetest sqlite sqlite3 squid src srcpkgcache srv srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa
+ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sst sta stable stage stages stale stall stalled standalone
+standby standby-replay start start+1 start-and-remove start-guests start-here start-job start-operation start-osds start-update
+started starting starts starttls startup stat state state.startedat state.status states static static_configs stats status
+status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting
+step.done step.retried step.started steps steps.planned still still-up stop stop-daemons stop-guests stop-nodes stop-or-pause
+stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers
+storage.cfg storage_servers storages store stored stores stranded strange stream streams strict string strongswan
+strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr
+subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite suites suits sum
+summary sun sunday superseded supervise supervisorctl supervisord support support_end supported supports sure survive survives
+suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync sync-direction synced
+synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread system system-site-packages systemctl systemd
+systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit systemd-networkd systemd-run
+systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id systemd_user_unit systems t table tables tag tags tail
+take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell template
+temporarily temporary ten tenth term test test-builtin tested testing tests text text.matchall text.split textquery than that thaw
+thawed the their theirs them themselves then there these they thick thin thin_pool_autoextend_threshold thing things thinpool
+thinpools third third-party this those three threshold through throw throws thu thursday tib tidy tied time time-to-stop timed
+timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off timer-property timer-was-off timers timerscalendar
+timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to to_jsonb today together token told told-ahead
+tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools top top-most total touch
+towards tpm tpm2-pin tr tracking tracks traffic transaction transfer transfers transient transport trap treated tree trial
+trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles true truenas truncated
+trust trust-model trusted trusts try try-kernel trying ts tteck tu1 tue tuesday tunnel turn turn.doubtful turn.interrupted
+turn.skipped turn.undone turned turning turns twelve twice two two-factor two-node two_node tx1 type typeconfig types typical typo
+tz tzif u u+x uap uas ubuntu ubuntuesm ucf-dist ucsta udev udevadm udp udplisteners udpports uefi ui uid ulimit umask umount un
+unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised
+unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear
+unconfirmed undecided undef undeletable under under-way understood undo undo.failed undoes undoing undone undrain
+undrain.not-ready unexpected unexpectedly unexplained unfinished unfinished-run unfinished-snapshot unfixed unhealthy unheard
+unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue
+unless unlimited unlisted unload unlock unlock-and-remove unlocked unlocks unlogged unmarked unmask unmasked unmount unmounted
+unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unplanned unprivileged
+unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill unsafe
+unscheduled unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until until-acting
+until-resumed untilms untold untouched untried unusable unused unverified up up-again up-to-date update update-app update-command
+update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand updated updateinfo updates
+updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid
+uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used used-approval.json
+usedbyrefreservation user userrefs users userspacetimestampmonotonic uses usesdatabases using usr usual usually usw utc utc0
+utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor
+venv venv-system venv-user verbose verification verified verified-update verify verifying version version.rejected
+version_codename version_id versions veth vga vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor
+vm.guestagent vm.monitor vm_memory vmid vmids vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden
+votes-unknown voting vyos vz vzcreate vzdestroy vzdump vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait
+wait-cancelled wait_for wait_for_all waited waitforall waiting waits waived wake-at wake-server wal want wanted wantedby wants
+warn warned warning warning..warning warnings warns was watch watchdog watched watching way ways wc wd web web-interface
+web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down were wg what when when-needed
+when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why why-not wildcards will
+winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-schedule
+with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within
+without without-effect word words words.push work work-left work-remaining work.postponed work.remaining worked worker workers
+working workloads works world worse would writable write write-code-cache write-rejections writes writing written wrong wrote wt
+www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
+xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped
+zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -395,95 +395,97 @@ alertmanager aliases all allowed allowedDevices allowsDrain alone also answered 
 approved apt aptHolds archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart atUptimeMs attempts
 authorization automatic available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupJobs
 backupListings backups badKernel balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun
-betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootSpace booted boots boundBytes
-boundFrom bridges brief broken brokenMachines brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call
-called can canaries canary candidate cannotMove capacity cause causes ceph cephDaemons cephFs certainty certificate change changed
-changedSinceBoot changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs
-clockSynchronised cloneOf clones cluster clusterHolds clusterName code codename codenames command comment commitsTurn companions
-completedMachines component components condition config configKey configured configuredLinks configuredName content contentType
-continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts countsFromMs coverage
-cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data dataAsOfMs dataServer
-dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy
-description destination detail device devices differences digest diskUuids disks displacedGuests disruption disrupts dkms dkmsName
-done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors effect end endedAtMs
-endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly except
-excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode expected expectedKernel
-expectedVotes expires explanation exporter exposure exposureMs exposures externalFailure facts failback failed failedElsewhere
-failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults faultyPool fetchBytes
-file fileSystem fileSystems files finalUptimeMs findStartAfter finding findings fingerprint finishedUnits firstEntryMs
-firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode followsUp followsUpdates followsUpgrade
-forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs fstab gaps gate gateway gid givenUp gone groupFlags grub
-guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance
-hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
-hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages hasMissedStart
-hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand
-headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel holdsRoot home hook
-hooks hop host hostKey how hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index indirect
-indispensableHosts inherited injection installFailure installed installedOn installedVersion installs insteadOf interruptsClients
-ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly isComplete isConfiguration
-isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDirectStart isDoubt isDowngrade
-isDynamic isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder
-isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal
-isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
-isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPreparing isPresent isProtected isQemuRolledBack
-isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested
-isReserved isResolved isRestartDue isRetry isRollback isRollbackLockedOut isRoutine isSavePartial isSaved isShutdownScheduled
-isShuttingDown isSizedByUsage isSkippedForFault isStartedByReboot isStopped isSudoRefusal isSystemdRunning isTargetSuspect isThere
-isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed
-isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keeping keepsPin keepsRunning kept keptBack keptBackFixes
-keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge
-kernelSeries kernelSeriesDays kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget
-lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastRunAtMs
-lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes
-leftOut leftovers level limit limits lines link linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded
-loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made
-maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
-marksNoFixes master masterAgeS matchers matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs
-mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members membership memory memoryBytes metadataBytes metadataPercent method
-microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingDisks missingFiles missingFix
-missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
-needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest
-news nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nofailShares nooutHosts
-notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered offers offlineServices
-oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits open openAreas
-openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs osdStates osds osdsByHost osdsUp ourUnits
-out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package
-packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes password patched patchedAtMs
-patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages
-permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan planned plannedGuest
-plannedTurns plannedWork plugin policy pool pools port ports postponed precheck precondition preconditions present preventsSuccess
-priorities priority probes problem problems process processors program protectedGuests provenBootId proxies proxlb proxpatch
-pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks
-readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons
-rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes
-refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects
-release remainingDays remedy remembered removals removed replaces replacesRejected replica_age_minutes replicas replicated
-reportUrl repositories repository request requested requiresApproval reservations reservedBy resolvedName restartCauses restartDue
-restartLeft restartReasons restartRisks restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses
-resumesAtMs returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows ruleId rules
-run runAtMs runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel
-safe sampled save scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections
-selector selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set
-settings settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown
-sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
-skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshot snapshotAtMs snapshotName snapshotPath
-snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start
-startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps
-stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded strict stuck stuckGuests subState subject
+betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootSpace booted bootedAtS boots
+boundBytes boundFrom bridges brief broken brokenMachines brokenRepositories builds by byHand bytes cacheBytes cachedBytes
+calendars call called can canaries canary candidate cannotMove capacity cause causes ceph cephDaemons cephFs certainty certificate
+change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges
+clockOffsetMs clockSynchronised cloneOf clones cluster clusterHolds clusterName code codename codenames command comment
+commitsTurn companions completedMachines component components condition config configKey configured configuredLinks configuredName
+content contentType continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts
+countsFromMs coverage cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data
+dataAsOfMs dataServer dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools
+dependants describeRemedy description destination detail device devices differences digest diskUuids disks displacedGuests
+disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during
+earlierHaErrors effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event
+everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode
+expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures externalFailure facts failback
+failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault
+faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs findStartAfter finding findings fingerprint
+finishedUnits firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode followsUp
+followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs fstab gaps gate gateway gid
+givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown guestsInterrupted ha
+haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded
+hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages
+hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
+hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel
+holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index
+indirect indispensableHosts inherited injection installFailure installed installedAtS installedOn installedVersion installs
+insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly
+isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDelay
+isDirectStart isDoubt isDowngrade isDynamic isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected
+isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting
+isLeftInstalled isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold
+isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPreparing
+isPresent isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork
+isRepeated isRequestQueued isRequested isReserved isResolved isRestartDue isRetry isRollback isRollbackLockedOut isRoutine
+isSavePartial isSaved isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isStartedByReboot isStopped
+isSudoRefusal isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown
+isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs
+keeping keepsPin keepsRunning kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes
+kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels
+lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease
+lastListRefresh lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead
+leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links
+listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain
+lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers matches maxProtectedBackups
+maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members
+membership memory memoryBytes metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow
+missing missingBytes missingDisks missingFiles missingFix missingImages missingInLayout missingSinceMs mode model module modules
+monitors more mountPoint mountPoints mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests
+names namesCves naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsPreparation needsReason
+needsRestart needsUnlock networkNodes newNetwork newer newest news nextRunAtMs nextStartMs nextWindow noContactReason node nodeId
+nodeJs nodeLimits nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note
+notes nowMs number obstacle of offered offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only
+onlyHa onlyNeedsRestart onlyStarts onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin
+originalDateMs osdStates osds osdsByHost osdsUp ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices
+output outstanding overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel
+passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs
+pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins
+place placed placedByHa plain plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes
+postponed precheck precondition preconditions present preventsSuccess priorities priority probes problem problems process
+processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes
+queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot
+rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
+rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused
+refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered
+removals removed replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request
+requested requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons
+restartRisks restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
+riskFacts role rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows ruleId rules run runAtMs runOutcome
+running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled save
+scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors
+sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings settled
+severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy
+silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig
+skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source
+sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder
+startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps stopped stoppedVmid
+stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests subState subject
 subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target
 targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs timer times
 timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
 tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified
-undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause
-unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched
-unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers
-unrelatedDamage unresponsive unsettledPgs untilMs unusable unused unusedFixes upForS upMs upToDate update updateCommand
-updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use used usedBytes
-usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids
-vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings
-wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore why whyUnknown
-windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units
+unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems
+unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages
+unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS
+upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage
+use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid
+vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries
+wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore
+why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs
+zfsPools
 `;
 
 export const sourceOutputWords: string = `
@@ -527,9 +529,9 @@ patterns pbstest pcie peering peers permitted persistent pf pgmap phasing pkgpro
 planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll postdrop poweroff ppp
 preconditions preconfigure preferred prefixlen prefsrc preview printindextargets printpackagelist printsummary printuris privilege
 pro proceeding processed processor processors profile properly protection protectsrestartingosds protocol provider proxies prunes
-prunings pse pstart pull pure pushes pvc pve2c pveapitoken pvenode pxe py python3 pyzfs qede qemu0 qla qsd quota r0 radeon rados
-randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec reconnect recordcommand recoverable recursive recv redhat refcount
-refer regexp reinstalling reiserfs relatime releasechangedpattern remapped remedy remount remov removal removepackage
+prunings pse pstart pull pure pushes pvc pve2c pveapitoken pvenode pxe py py3 python3 pyzfs qede qemu0 qla qsd quota r0 radeon
+rados randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec reconnect recordcommand recoverable recursive recv redhat
+refcount refer regexp reinstalling reiserfs relatime releasechangedpattern remapped remedy remount remov removal removepackage
 removepackages renms reoffice reply reshape resolver resolving reswan resync retrieving revalidation rewolf rgw rip rke2 ro round
 rpi rpool rs rsync rt rtnetlink rtw runautoclean runclean rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr
 rwxrwxrwt rwxsstt san sas sata savevm scanning schema scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary
