@@ -20,7 +20,7 @@ export const checkNodeClocksInSync: PreflightCheck = (context) => {
           subject: 'cluster',
           headline: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
           evidence: 'timedatectl does not report NTPSynchronized=yes',
-          advice: rich`on each of these nodes: ${cmd`systemctl status chrony`}; ${cmd`chronyc tracking`}`,
+          advice: rich`on ${unsynchronised.length === 1 ? 'that node' : 'each of these nodes'}: ${cmd`systemctl status chrony`}; ${cmd`chronyc tracking`}`,
         },
   ].flat();
 };
