@@ -3,8 +3,9 @@ import { describeStep } from '../model/plan/step-descriptions.ts';
 import type { PartialStepResult, RunEvent } from '../model/run/event.ts';
 import { pluralize } from '../model/text/format.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
-import type { Step } from '../model/plan/step.ts';
+import { getStepKindWithoutStage, type Step } from '../model/plan/step.ts';
 import { isSingleServerRun } from '../model/run/single-server.ts';
+import { findSnapshotKeeping } from '../model/plan/protection.ts';
 
 type StepEvent = Extract<RunEvent, { type: 'step.started' | 'step.retried' | 'step.done' | 'step.abandoned' }>;
 
@@ -13,6 +14,8 @@ export function describeStepEvent(event: StepEvent, state: RunState): string {
   const step = state.steps.get(event.step)?.step;
   const { machine, activity: usualActivity, needsReason } = describeStep(event.step);
   const activity = (isSingleServerRun(state) ? describeSingleServerStep(step) : undefined) ?? usualActivity;
+  const keeping = describeSnapshotKeeping(event, step, state);
+  if (keeping !== undefined) return `${machine}: ${keeping}`;
   if (event.type === 'step.started') return `${machine}: ${needsReason ? addReason(activity, event.why) : activity}`;
   if (event.type === 'step.retried') return `${machine}: ${activity}, trying again${formatDetailInParentheses(event.detail)}`;
   if (event.type === 'step.abandoned') return `${machine}: gave up ${activity} (${describePartialResult(event)})`;
@@ -21,6 +24,14 @@ export function describeStepEvent(event: StepEvent, state: RunState): string {
   // Only the next process can see the end of the reboot of proxroll's own node.
   const isOwnReboot = step?.kind === 'reboot' && machine === state.node;
   return `${machine}: ${event.how === 'ran' || isOwnReboot ? 'finished' : 'had already finished'} ${activity}${formatDetailInParentheses(event.detail)}`;
+}
+
+/** The step that deletes a snapshot may also keep it, and has a result only then. */
+function describeSnapshotKeeping(event: StepEvent, step: Step | undefined, state: RunState): string | undefined {
+  if (step === undefined || getStepKindWithoutStage(step.kind) !== 'drop-snapshot') return undefined;
+  if (event.type === 'step.done' && event.detail !== undefined) return `did not delete its snapshot (${event.detail})`;
+  const days = findSnapshotKeeping(state.plan?.machines?.find(({ node }) => node === step.node) ?? { steps: [] })?.days ?? 0;
+  return event.type === 'step.started' && days > 0 ? event.why : undefined;
 }
 
 /** The guests of a single server move nowhere. */

@@ -1,5 +1,6 @@
 /** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
 import { isRemainingBackup, type CopyRetention } from '../../model/records/guest-copy.ts';
+import { listKeptSnapshots } from '../../model/records/timed-copies.ts';
 import { formatBackupRemoval } from '../../stages/os-patching/clients/vzdump.ts';
 import type { CliActions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
@@ -36,7 +37,7 @@ function listSnapshotRemovals(record: MachineRecord): readonly RichText[] {
   return copies.flatMap(({ name, backup, state, isReleased, retention }) =>
     name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : rich`${isReleased === true ? record.title : describeGuest(record)}${describeSavedState(retention)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`,
+      : rich`${isReleased === true ? record.title : describeGuest(record)}${describeSavedState(retention)}${describeKeptSnapshot(record, name)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`,
   );
 }
 
@@ -44,6 +45,11 @@ function describeSavedState(retention: CopyRetention | undefined): string {
   return retention?.reason === 'saved-state'
     ? `, with the data that a rollback has discarded (kept until ${formatUtcMinute(retention.untilMs)})`
     : '';
+}
+
+function describeKeptSnapshot(record: MachineRecord, name: string): string {
+  const untilMs = listKeptSnapshots(record).find((copy) => copy.name === name)?.retention?.untilMs;
+  return untilMs === undefined ? '' : `, for taking its update back (kept until ${formatUtcMinute(untilMs)})`;
 }
 
 function describeOnlyCopyRisk(record: MachineRecord): string {

@@ -196,3 +196,14 @@ for (const ending of ['rollback wiki --yes', 'updates wiki --accept', 'updates -
     await call(ending);
     assert.doesNotMatch(await call('status --verbose'), /may be broken/);
   });
+
+test('the log does not call a kept snapshot deleted', async () => {
+  const { program } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
+  assert.match(program.log, /keeping the snapshot after a successful check\n.*did not delete its snapshot \(postponed until 2026-03-05/);
+  assert.doesNotMatch(program.log, /deleting its snapshot/);
+});
+
+test('`changes` says why a kept snapshot stays, and until when', async () => {
+  const { call } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
+  assert.match(await call('changes'), /ct 110 \(wiki\), for taking its update back \(kept until 2026-03-05 03:00 UTC\), on its node/);
+});
