@@ -2,6 +2,7 @@
 import { listSchedules, type Schedule } from '../config/schedules.ts';
 import { resolveScheduleScope } from '../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 import type { ClusterMetrics, WorkDeadline } from '../model/metrics.ts';
 import { unknownValue } from '../model/query-result.ts';
 import { findNextStartMs } from '../model/schedules/schedule-times.ts';
@@ -23,6 +24,7 @@ export function addDeadlinesToMetrics(
   metrics: ClusterMetrics,
   config: RunConfig,
   cluster: Pick<ClusterState, 'guests'> | undefined,
+  verdicts: readonly ExposureVerdict[],
 ): ClusterMetrics {
   const known = { nodes: metrics.nodes.map(({ node }) => ({ name: node })), guests: cluster?.guests ?? unknownValue('not read') };
   const schedules = listSchedules(config).map((schedule) => ({ ...schedule, ...resolveScheduleScope(schedule, known) }));
@@ -42,10 +44,19 @@ export function addDeadlinesToMetrics(
       (schedule) =>
         doesWork[work](schedule.config) && (stage === 'pve' ? schedule.nodes.includes(machine) : schedule.includesMachine(stage, machine)),
     );
-    const atMs = Math.min(...responsible.map((schedule) => findDeadlineMs(schedule, sinceMs)));
+    const scheduledMs = Math.min(...responsible.map((schedule) => findDeadlineMs(schedule, sinceMs)));
+    const runAtMs = work === 'security' ? findExpectedRunMs(verdicts, machine) : undefined;
+    const atMs = runAtMs === undefined ? scheduledMs : Math.max(scheduledMs, runAtMs + graceMs);
     return Number.isFinite(atMs) ? { stage, machine, work, atMs } : [];
   });
   return { ...metrics, deadlines };
+}
+
+/** Returns the first run that should bring the machine a fix, allowing for holds and waiting times. A reported exposure excuses nothing. */
+function findExpectedRunMs(verdicts: readonly ExposureVerdict[], machine: string): number | undefined {
+  const own = verdicts.filter((verdict) => verdict.machine === machine && verdict.level !== 'row-only');
+  if (own.length === 0 || own.some(({ level }) => level !== 'expected')) return undefined;
+  return Math.min(...own.map(({ runAtMs = 0 }) => runAtMs));
 }
 
 function listPendingWork({ nodes, machines = [], updates = [] }: ClusterMetrics): readonly PendingWork[] {

@@ -132,7 +132,9 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         inventory ??= await readInventory(store);
         const complete = inventory.known ? addInventoryToMetrics(metrics, inventory.value, runtime.config, clock.now()) : metrics;
         await write(
-          await formatPrometheusMetrics(addDeadlinesToMetrics(omitOutdatedAllClear(complete, uninspected), runtime.config, clusterState)),
+          await formatPrometheusMetrics(
+            addDeadlinesToMetrics(omitOutdatedAllClear(complete, uninspected), runtime.config, clusterState, common.verdicts),
+          ),
         );
       })
       .catch(onTrouble);
@@ -264,6 +266,7 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
     addInventoryToMetrics(metrics, inventory, runtime.config, inventory.refreshedAtMs),
     runtime.config,
     clusterState,
+    verdicts,
   );
 }
 
