@@ -94,7 +94,7 @@ export async function describeRestore(
     {
       ...kept,
       headline: '',
-      advice: rich`to keep the copy from starting with its node: ${cmd`${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`}`,
+      advice: rich`to keep the copy from starting with its node (if it replaces the guest, do this for ${ref.vmid} instead): ${cmd`${getGuestCliTool(ref.kind)} set NEW_VMID --onboot 0`}`,
     },
   ];
 }
