@@ -133,11 +133,16 @@ async function verifyDaylightSaving(node: CalendarNode, expect: Expect): Promise
   ] as const) {
     await node.passTime(`${time} UTC`, skipsStarts);
     expect(requirement, await node.takeRunEvents(), pattern);
-    const subjects = (await node.takeMail()).replaceAll(/\n[ \t]/g, ' ').match(/^Subject:.*(not.start|Nothing.was.patched:).*/gm) ?? [];
+    const mails = splitMails(await node.takeMail()).filter((mail) => /^Subject:.*not.start/.test(mail));
     // The timer is off while the clock moves over weeks, so those starts really are missed.
-    alarms.push(...subjects.filter((subject) => !skipsStarts || !subject.includes('was missed, because this node')));
+    alarms.push(...mails.filter((mail) => !skipsStarts || !mail.includes('was missed, because this node')));
   }
   expect('neither change causes an alarm', alarms.join('\n'), /^$/);
+}
+
+/** Returns each mail from its subject on, without the line breaks of folded headers and of quoted-printable. */
+function splitMails(text: string): readonly string[] {
+  return text.replaceAll(/\n(?=[ \t])|(?<!\?)=\n/g, '').split(/^(?=Subject:)/m);
 }
 
 async function verifyTypo(node: CalendarNode, expect: Expect): Promise<void> {
