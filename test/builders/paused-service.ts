@@ -21,7 +21,7 @@ export async function createServiceWithPausedRun(): Promise<SimulatedProgram> {
 }
 
 /** Reports are omitted, because they can be regenerated at any time. */
-function readStateFolder({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
+export function readStateFolder({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
   return Object.fromEntries([...disk.files].filter(([path]) => !/\/report\.\w+$/.test(path)).sort());
 }
 

@@ -98,6 +98,12 @@ export const journalScenarioNames: readonly string[] = [
   'ha-container-restarts-for-its-fix',
   'service-keeps-crashing-after-its-update',
   'services-cannot-be-read-before-an-update',
+  'guests-take-turns-on-a-tight-pool',
+  'interrupted-upgrade-keeps-its-baseline',
+  'killed-while-start-at-boot-is-off',
+  'server-answers-wrongly-after-its-update',
+  'thin-pool-fills-during-an-update',
+  'thin-pool-fills-in-a-rollback',
 ];
 
 export interface JournalFixture {

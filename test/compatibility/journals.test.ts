@@ -21,6 +21,7 @@ test('has journals of finished runs, paused runs and runs interrupted in every l
   assert.ok(torn.length > 0);
   const temporaryChanges = new Set(fixtures.flatMap(({ state }) => state.temporaryChanges.map(({ kind }) => kind)));
   assert.deepEqual([...temporaryChanges].sort(), [
+    'autostart-off',
     'closed',
     'guard',
     'guest-moved',

@@ -46,7 +46,7 @@ export async function collectPublicInterface(): Promise<PublicInterface> {
   const home = await createAllStagesService();
   await collectJsonFields(home, 'check', 'plan', 'guests', 'devices');
   await home.runs();
-  await collectJsonFields(home, 'status', 'report', 'history', 'updates');
+  await collectJsonFields(home, 'status', 'report', 'history', 'history --since 2026-01-01', 'updates');
   const pve8World = presetWorlds['three-nodes-pve8'] ?? { nodes: {} };
   const release8 = await SimulatedProgram.make({ world: pve8World, ownNode: 'pve1', config: 'ssh_user: root' });
   await collectJsonFields(release8, 'check --release 9', 'drain pve2 --dry-run');

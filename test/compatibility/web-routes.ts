@@ -25,6 +25,7 @@ export const webRequests: readonly WebRequest[] = [
     '/',
     '/?show=security&q=ssl',
     '/machines/node/pve1',
+    '/machines/guest/300',
     '/packages',
     '/packages/sudo',
     '/plan',

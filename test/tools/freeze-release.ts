@@ -26,6 +26,7 @@ await freeze('config.json', async () => toJson(await runConfigShow(readFileSync(
 await freeze('offered.json', () => runScript('test/compatibility/public-interface.ts'));
 await freeze('state-folder.json', () => runScript('test/builders/paused-service.ts'));
 await freeze('household-state.json', () => runScript('test/builders/all-stages-service.ts'));
+await freeze('rollback-state.json', () => runScript('test/builders/rollback-service.ts'));
 await freeze('scenario-keys.json', () => toJson(listScenarioKeys()));
 await freeze('web-routes.json', async () => toJson(await probeWebRoutes(webRequests)));
 for (const [name, path] of Object.entries(approvalScenarios)) {
