@@ -612,6 +612,34 @@ async function takeKernelBack(reader: TaskReader): Promise<void> {
   assert.equal([...world.node('pve3').kernels].includes(newKernel), false);
 }
 
+async function patchEverything(reader: TaskReader): Promise<void> {
+  await reader.type('proxroll run');
+  await reader.type('proxroll updates --refresh');
+}
+
+testTask('Ask from cron whether anything needs you', {
+  site: 'two-nodes',
+  skip: skipUnlessInstalled('jq'),
+  async asWritten(start) {
+    const reader = start({ due: [] });
+    await patchEverything(reader);
+    assert.equal((await reader.follow(1, [0, 0]))[1], 'ok');
+  },
+  failures: {
+    async 'when a guest waits for its restart'(start) {
+      const pending = [{ name: 'libc6', from: '2.41-12', to: '2.41-13' }];
+      const reader = start({
+        due: [],
+        systems: { 110: { pending } },
+        isUnconfigured: true,
+        config: 'guests.patch.intranet: { reboot: never }',
+      });
+      await patchEverything(reader);
+      assert.equal((await reader.follow(1, [0, 0]))[1], 'attention');
+    },
+  },
+});
+
 testTask('Take back a bad kernel', {
   site: 'office',
   async asWritten(start) {
