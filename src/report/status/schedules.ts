@@ -98,7 +98,7 @@ export function listScheduleProblems(status: ScheduleStatus, nowMs: number, open
       unpatched.filter(({ preventsSuccess }) => preventsSuccess),
     ),
   );
-  if (isScheduleStale(status, nowMs))
+  if (status.isOnHold !== true && isScheduleStale(status, nowMs))
     problems.push({
       kind: 'stale',
       text: `a run should have succeeded by ${formatDateTime(staleAtMs)}`,
