@@ -93,10 +93,9 @@ export function describeWarnings(
       const [{ subject, headline, advice, isPlanChange, isDelay, atMs }] = group;
       const machines = group.map((warning) => warning.subject);
       const isRolledBack = wasRolledBack(subject, state);
-      // After an automatic rollback, the guest's problem has the better advice, and says what becomes of the update.
-      const isAutomatic = isRolledBack && state.guestRollback === undefined;
-      if (isAutomatic && explained.includes(subject) && offersRetry(advice)) return [];
-      const steps = isAutomatic ? '' : advice;
+      // After a rollback, the guest's problem has the better advice, and says what becomes of the update.
+      if (isRolledBack && explained.includes(subject) && offersRetry(advice)) return [];
+      const steps = isRolledBack && state.guestRollback === undefined ? '' : advice;
       const level = isRolledBack ? 'minor' : 'important';
       const age = state.lastAtMs - atMs < staleMs ? [] : [`that was at ${formatPastTime(atMs, state.lastAtMs)}, and may be over by now`];
       const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
