@@ -226,8 +226,13 @@ function describeApprovalOfCurrentPlan({ schedule }: Plan): NameValuePair {
 
 /** Names the machines on which the run leaves work out, because it keeps to the approved plan. */
 function listApprovalFacts(plan: Plan): readonly NoticeLine[] {
+  const advice = [{ text: 'To include what is pending now, approve again', command: String(describeApprovalOfCurrentPlan(plan)[1]) }];
+  // The notice of an empty plan begins with that advice.
+  const advise = (paragraph: Paragraph): Paragraph => (isEmptyPlan(plan) ? paragraph : { ...paragraph, advice });
   const describe = (name: string, what: string, titles: readonly string[], predicate: string): readonly NoticeLine[] =>
-    titles.length === 0 ? [] : [[name, `${what} ${formatAllNames(titles)}`, ...describeMachines('important', titles, predicate)]];
+    titles.length === 0
+      ? []
+      : [[name, `${what} ${formatAllNames(titles)}`, ...describeMachines('important', titles, predicate).map(advise)]];
   const listAffected = (wanted: WithholdingCause): readonly string[] =>
     listUpdatesLeftByApproval(plan).flatMap(({ subject, withheld }) => (withheld.some(({ cause }) => cause === wanted) ? subject : []));
   return [
