@@ -71,7 +71,7 @@ async function verifyPending(cluster: LabCluster): Promise<readonly Verdict[]> {
       findWrongViews(views, 'pve2', 'security-updates', '4', /held by/),
     ),
     createVerdict('the excluded node shows its security updates and the exclusion', [
-      ...findWrongViews(views, 'pve3', 'security-updates', '4', /excluded/),
+      ...findWrongViews(views, 'pve3', 'security-updates', '4', /[Ee]xcluded/),
       ...findMissing(views.terminal, /^pve3 +excluded +\d+ +4 /m),
     ]),
   ];
