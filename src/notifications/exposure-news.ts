@@ -111,7 +111,8 @@ export function markAsReminded(
   named: readonly ExposureVerdict[],
   nowMs: number,
 ): readonly ReportedExposure[] {
-  const keys = new Set(named.map(getKey));
+  // A verdict may not be overdue at this moment, although its machine was at the last refresh and will be at the next.
+  const keys = new Set(named.flatMap((verdict) => [getKey(verdict), getKey({ ...verdict, level: 'overdue' })]));
   return before.map((entry) => (keys.has(entry.key) && entry.hasOwnCause !== true ? { ...entry, atMs: nowMs } : entry));
 }
 

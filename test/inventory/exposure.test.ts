@@ -133,6 +133,26 @@ function judgeAfterAMonth(row: InventoryRow, program: SimulatedProgram): Judgeme
   return judgeExposures(row, facts).find(({ exposure }) => 'packages' in exposure) ?? assert.fail();
 }
 
+test('a plan that was approved too late needs no further approval', async () => {
+  const program = await createProgram({ pending: [apkUpdate], system: 'alpine' });
+  const row = await refreshRow(program);
+  const schedule = { name: 'monthly', installs: true, restarts: true, findStartAfter: () => 0 };
+  const judgement = { ...judgeAfterAMonth(row, program), cause: 'not-started', run: { atMs: 0, schedule } } as const;
+  const finding = { check: 'approval', severity: 'blocker', subject: 'cluster', headline: '', evidence: '', advice: 'approve it' } as const;
+  const status = {
+    name: 'monthly',
+    times: [],
+    requiresApproval: true,
+    notStarted: { state: 'refused', atMs: 2, findings: [finding] },
+  } as const;
+  const advise = (atMs: number): string =>
+    String(explainExposure(judgement, row, { statuses: [{ ...status, approval: { digest: 'a', atMs } }] })[1]);
+  assert.deepEqual(
+    [advise(1), advise(3)],
+    ['approve it', 'wait for the next start, or catch up now: proxroll run --schedule monthly --now'],
+  );
+});
+
 test('an update behind a pin counts like a held one, and the advice names the pin', async () => {
   const program = await createProgram({ pending: [apkUpdate], held: ['libssl3'], system: 'alpine' });
   const row = await refreshRow(program);

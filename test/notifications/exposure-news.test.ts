@@ -34,6 +34,12 @@ test('reports an overdue fix once, weekly and at its end, however its cause chan
   );
 });
 
+test('counts a reminder that goes out while one exposure of the machine gives way to the next', () => {
+  const { reported } = compareExposures([], [{ ...nas, cause: 'skipped' }], () => true, 0);
+  const reminded = markAsReminded(reported, [{ ...nas, level: 'row-only', cause: 'unreadable' }], 4 * dayMs);
+  assert.deepEqual(compareExposures(reminded, [{ ...nas, cause: 'unreadable' }], () => true, 9 * dayMs).groups, []);
+});
+
 test('gives the machines of one cause one reminder', () => {
   assert.deepEqual(
     listNews(12, (day) => (day < 2 ? [nas] : [nas, { ...nas, machine: 'pbs' }])),

@@ -53,7 +53,13 @@ export function explainExposure(
       return paused === undefined ? [what, details] : [`patching waits for ${describeHoldingRun(paused)}`, getHoldUpAdvice(paused)];
     }
     case 'not-started': {
-      const obstacle = status?.notStarted?.findings[0] ?? status?.lastRun?.postponed;
+      const { notStarted, approval } = status ?? {};
+      if (notStarted?.findings[0]?.check === 'approval' && approval !== undefined && approval.atMs > notStarted.atMs)
+        return [
+          'the plan was approved only after its scheduled start',
+          rich`wait for the next start, or catch up now: ${cmd`proxroll run${formatScheduleOption(schedule)} --now`}`,
+        ];
+      const obstacle = notStarted?.findings[0] ?? status?.lastRun?.postponed;
       return [
         `the scheduled run has not done its work${obstacle === undefined ? '' : ` (${obstacle.headline})`}`,
         obstacle?.advice || rich`to see why: ${cmd`proxroll check${formatScheduleOption(schedule)}`}`,
