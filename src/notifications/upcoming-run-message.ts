@@ -255,7 +255,9 @@ function listApprovalFacts(plan: Plan): readonly NoticeLine[] {
 function listBackupJobFacts({ backupJobs }: Plan): readonly NoticeLine[] {
   if (backupJobs === undefined) return [];
   const jobs = formatAllNames(backupJobs.map(formatBackupJob));
-  return [[backupJobsLabel, jobs, buildParagraph('minor', `The run lets your backups go first (${jobs})`)]];
+  return [
+    [backupJobsLabel, jobs, buildParagraph('minor', `The run waits for your backup ${backupJobs.length === 1 ? 'job' : 'jobs'} ${jobs}`)],
+  ];
 }
 
 function losesSecurityUpdate(plan: Plan): boolean {
@@ -362,7 +364,7 @@ function listProtectionFacts({ machines = [] }: Plan): readonly NoticeLine[] {
     ),
     ...describe(
       'no rollback after database writes',
-      'will be rolled back after a failed update only if no database there has new data, which would be lost',
+      'will get no automatic rollback if that would lose new data in a database',
       (turn) => findReasonForNoSave(turn) !== undefined,
     ),
     ...describe('snapshot not kept afterwards', 'will keep no snapshot afterwards', (turn) => findSnapshotKeeping(turn)?.days === 0),

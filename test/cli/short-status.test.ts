@@ -58,7 +58,7 @@ test('gives both ends of what a rollback has discarded, days later', async () =>
     text,
     /wiki was rolled back and works, but lacks security fixes .* Its changes from 03:00 to 03:0\d on 2 Mar were set aside\./,
   );
-  assert.match(text, /missing since 2 Mar\..* Runs will try the next version\..* proxroll reject --lift --machine 101/);
+  assert.match(text, /missing since 2 Mar\..* Runs will try the next version by themselves\..* proxroll reject --lift --machine 101/);
   assert.doesNotMatch(text, /UTC|everything written|needs doing|wiki\)? failed/);
 });
 

@@ -167,7 +167,7 @@ test('a later result is no all-clear, and says that it has not checked an earlie
   await site.program.ends();
   const { mail } = readLastMessage(site);
   assert.match(mail, /^docker was patched, but an earlier problem is still open /);
-  assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* This run has not checked that again\./);
+  assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* That is from an earlier check/);
 });
 
 function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps'>[]) {

@@ -309,7 +309,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     },
     byHand: ({ on, ...change }) => {
       if (change.rollbackTo !== undefined) return formatRollbackCompletion(change, change.rollbackTo);
-      return rich`${change.askedAtMs === undefined ? '' : 'once the guest has shut down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
+      return rich`${change.askedAtMs === undefined ? '' : 'if you find it stopped and need it, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
     },
   },
   'guest-left': {

@@ -13,6 +13,7 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 const maxMembers = 8;
 /** The owner needs no reminder of a problem that is younger than this. */
 const recentMs = 3 * 86_400_000;
+const outdatedNote = { text: 'That is from an earlier check, and may be solved by now.' } as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
@@ -47,7 +48,12 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
 
 /** A cause is worded for one machine, so its "it" has nothing to refer to after several names. */
 function applyToEach(details: readonly string[] = []): readonly string[] {
-  return details.map((text) => text.replace(/^It /, 'Each of them ').replace(/^Its /, "Each one's "));
+  return details.map((text) =>
+    text
+      .replace(/^Its node /, 'Their node ')
+      .replace(/^It /, 'Each of them ')
+      .replace(/^Its /, "Each one's "),
+  );
 }
 
 const pluralForms = new Map(
@@ -79,12 +85,19 @@ export function describeEarlierProblems(problems: readonly MachineProblem[], now
   const others = problems.filter((problem) => !skips.includes(problem) && !rollbacks.includes(problem));
   const open = [
     ...stateProblems(others, nowMs),
-    ...stateProblems(skips, nowMs).map((skip) => ({ ...skip, details: [...(skip.details ?? []), 'This run has not checked that again.'] })),
+    ...stateProblems(skips, nowMs).map((skip) =>
+      waitsForNextRun(skip) ? skip : { ...skip, advice: [...(skip.advice ?? []), outdatedNote] },
+    ),
   ];
   return [
     ...groupStatements(open).map((one) => markAsEarlier('Still open from before:', one.level === 'urgent' ? 'important' : 'known', one)),
     ...groupStatements(stateProblems(rollbacks, nowMs)).map((one) => markAsEarlier('As reported before,', 'minor', one)),
   ];
+}
+
+/** Catching up is advised only once nothing is in the way. */
+function waitsForNextRun({ advice = [] }: MachineStatement): boolean {
+  return advice.some(({ command = '' }) => /^proxroll run\b.* --now$/.test(command));
 }
 
 function markAsEarlier(
@@ -148,10 +161,15 @@ const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates
 
 /** The end of one problem must not read like an all-clear for a machine that has another. */
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {
+  const firstSchedule = ended.find(({ source }) => source !== 'machine')?.subject;
   return groupStatements(
     groupBy(ended, ({ subject }) => subject).map(([{ source, subject, key, remaining, remainingProblem }]): MachineStatement => {
       if (source !== 'machine')
-        return { machine: capitalize(subject), level: 'success', predicates: ['is no longer blocked', 'are no longer blocked'] };
+        return {
+          machine: subject === firstSchedule ? capitalize(subject) : subject,
+          level: 'success',
+          predicates: ['is no longer blocked', 'are no longer blocked'],
+        };
       const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
       const [one, many] = (kind && endings[kind]) ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
       if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };

@@ -213,7 +213,7 @@ function summarizeSuccess(state: RunState, troubled: readonly string[], hasFindi
   const clauses = groupCompletedWork(rows, state).map(({ verb, machines }) => {
     const [first, second] = machines;
     const [one, many] = machines.every(({ done }) => done !== undefined && ranOnlyUpdateCommand(done) && done.hasNewerUpdates !== true)
-      ? ['works after running its update command', 'work after running their update command']
+      ? ['ran its update command without trouble', 'ran their update commands without trouble']
       : [`was ${verb}`, `were ${verb}`];
     return second === undefined ? `${getShortName(first?.node ?? '')} ${one}` : `${formatMachineCounts(machines)} ${many}`;
   });

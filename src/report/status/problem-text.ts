@@ -171,7 +171,13 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
       const next = 'runs will try the next version';
       if (isTakenBack === true) return [...advice, { text: `otherwise, ${next}` }];
       if (!worksAfterRollback(problem)) return [...advice, ...missingFix.steps];
-      return [...advice, { text: `${next}. To let them try this one again, run`, command: `proxroll reject --lift --machine ${target}` }];
+      return [
+        ...advice,
+        {
+          text: `${next} by themselves. If you have fixed the cause, let them try this one again`,
+          command: `proxroll reject --lift --machine ${target}`,
+        },
+      ];
     }
     case 'problem':
       if (advice.some(({ command = '' }) => command.startsWith('proxroll run'))) return advice;

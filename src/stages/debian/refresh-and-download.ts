@@ -103,7 +103,7 @@ async function checkRepeatableJob(
         : rich`on ${node}: ${cmd`journalctl -u ${unit}`}, and fix what it reports`;
       const next =
         failure.kind === 'unauthorised'
-          ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node}`
+          ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node} and use one that needs none`
           : failure.kind === 'no-space'
             ? rich`free space on ${node} (${cmd`apt-get clean`})`
             : failure.kind === 'interrupted'

@@ -64,14 +64,14 @@ function storesGuestDisks(row: StorageFacts): boolean {
 }
 
 /** Checks the health of ZFS pools, because a pool that has lost a disk may not import after a reboot. */
-export const checkZfs: PreflightCheck = ({ cluster, hosts, predictDrainScope }) =>
+export const checkZfs: PreflightCheck = ({ hosts, predictDrainScope }) =>
   hosts.flatMap(({ node, facts: { zfs } }): PreflightCheckFindings => {
     if (!zfs.known) return buildReadFailureFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
     if (zfs.value.kind !== 'unhealthy') return [];
     const { pools = [], text } = zfs.value;
     if (pools.length > 0)
       return pools.map((pool) => {
-        const finding = describePool(node, pool, cluster.nodes.length > 1);
+        const finding = describePool(node, pool);
         return lacksOnlyRedundancy(pool) && predictDrainScope(node) !== 'all' ? { ...finding, severity: 'warning' } : finding;
       });
     return {
@@ -86,10 +86,9 @@ export const checkZfs: PreflightCheck = ({ cluster, hosts, predictDrainScope }) 
     };
   });
 
-function describePool(node: string, pool: ZfsPoolFacts, hasOtherNodes: boolean): FindingWithoutCheckName {
+function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName {
   const { name, condition, status, action, evidence } = pool;
   const advice = action === '' ? 'follow its advice' : `ZFS advises: ${action}`;
-  const meanwhile = `; the timer still patches the other nodes; to do that in a run by hand, set nodes.${node}.patch: false`;
   switch (condition) {
     case 'whole':
       return {
@@ -115,7 +114,7 @@ function describePool(node: string, pool: ZfsPoolFacts, hasOtherNodes: boolean):
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence: [evidence, status].filter((part) => part !== '').join('; '),
-        advice: rich`on ${node}: ${cmd`zpool status -v ${posixQuote(name)}`}; ${advice.replace(/\.$/, '')}${hasOtherNodes ? meanwhile : ''}`,
+        advice: rich`on ${node}: ${cmd`zpool status -v ${posixQuote(name)}`}; ${advice.replace(/\.$/, '')}`,
       };
     default:
       return condition satisfies never;

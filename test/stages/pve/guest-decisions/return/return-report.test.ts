@@ -62,12 +62,12 @@ testRows<World & { readonly unfinished?: WaitingOutcome }>(
     [
       'reports a guest that may still stop',
       { journal: [changed(9, 'guest-stopped', 101, { askedAtMs })], attempts },
-      'warn vm 101: may still shut down on pve1: no way | once the guest has shut down, on pve1: qm start 101',
+      'warn vm 101: may still shut down on pve1: no way | if you find it stopped and need it, on pve1: qm start 101',
     ],
     [
       'reports the node on which a guest may still stop',
       { journal: [changed(9, 'guest-stopped', 101, { askedAtMs, on: 'pve3' })], attempts },
-      'warn vm 101: may still shut down on pve3: no way | once the guest has shut down, on pve3: qm start 101',
+      'warn vm 101: may still shut down on pve3: no way | if you find it stopped and need it, on pve3: qm start 101',
     ],
     [
       'reports a moved guest that may still stop',

@@ -466,7 +466,7 @@ testReturns([
   [
     'warns of a shutdown that has expired before it was reported',
     { guests: [on('pve1')], journal: [changed(31, 'guest-stopped')] },
-    'warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | once the guest has shut down, on pve1: qm start 101',
+    'warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | if you find it stopped and need it, on pve1: qm start 101',
     ...isRunning,
   ],
 ]);

@@ -44,7 +44,7 @@ const waiting = notBack(101);
 const gone = ['close 101: the guest no longer exists gone=true', 'reached'];
 const isRunning = ['close 101: it is running', 'reached'];
 const mayStillStop = (node: string): readonly string[] => [
-  `warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | once the guest has shut down, on ${node}: qm start 101`,
+  `warn vm 101: was asked to shut down and may still do so, but the run no longer waits for that | if you find it stopped and need it, on ${node}: qm start 101`,
   ...isRunning,
 ];
 const isBack = ['close 101: it is back', 'reached'];
