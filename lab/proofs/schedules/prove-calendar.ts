@@ -51,7 +51,11 @@ export async function proveCalendar(labRun: LabRun, { deb, suite, previous }: La
     await verifyDaylightSaving(node, expect);
     await verifyTypo(node, expect);
     await node.install(previousDeb);
-    expect('the previous release reads an ended run', await node.type('proxroll status'), /^run \S+ of pve1: nothing was patched/);
+    expect(
+      'the previous release reads an ended run',
+      await node.type('proxroll status'),
+      /run \S+ of pve1: nothing was patched .* schedule late /,
+    );
   } finally {
     await node.type('journalctl -u "proxroll*" --no-pager --output=cat');
     printSection('obligations', formatVerdicts(verdicts));
