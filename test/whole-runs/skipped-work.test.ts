@@ -197,8 +197,8 @@ for (const policy of ['shutdown', 'migrate'])
 test('waits a week if the VM that has ignored its shutdown must stop last', async () => {
   const guests = { 101: { ...desktop, config: { startup: 'order=1' } }, 110: wiki };
   const program = await makeSite(guests, 'guests: { policy: shutdown }\n', { pve3: {} });
-  assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110], staysDue: false });
-  assert.deepEqual(await fireTimer(program, 6), { ...withoutPve2, rebooted: [], staysDue: false });
+  assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110] });
+  assert.deepEqual(await fireTimer(program, 6), { ...withoutPve2, rebooted: [] });
   program.world.guest(101).shutdownMs = undefined;
   assert.deepEqual(await fireTimer(program, 1), { ...caughtUp, stopped: [110, 101] });
 });

@@ -78,6 +78,27 @@ test('a monthly schedule asks a VM that ignores its shutdown once a week, and le
   assert.equal(world.node('pve2').runningKernel, newKernel);
 });
 
+test('a monthly schedule repeats a drain that restarts an HA container once a week, under the same approval', async () => {
+  const { world, until, type, messages, events } = await install(
+    {
+      nodes: { pve1: {}, pve2: { newKernel }, pve3: {} },
+      guests: { 101: { name: 'print', on: 'pve2' }, 110: { ...container('relay', 'pve2'), ha: { state: 'started' } } },
+    },
+    'schedule: [first sunday 04:00], windows: [daily 04:00-08:00], timer: approved-plans',
+  );
+  await type('approve --yes --schedule monthly');
+  world.guest(101).refusal = 'no';
+  await until(23);
+  assert.deepEqual(
+    messages.flatMap(({ facts }) => facts.flatMap(({ name, value }) => (name === 'next attempt' ? value : []))).slice(0, 1),
+    ['Sun 2026-04-12 04:00'],
+  );
+  assert.deepEqual([events.filter((event) => event.type === 'run.began').length, world.guest(110).node], [2, 'pve2']);
+  world.guest(101).refusal = undefined;
+  await until(24);
+  assert.equal(world.node('pve2').runningKernel, newKernel);
+});
+
 test('a container that has arrived since the approval costs only the reboot of its node, until that is approved', async () => {
   const { world, until, type, messages } = await install(
     {

@@ -1,6 +1,6 @@
 /**
  * Keeps the timer from interrupting a node's other guests again for a drain that has failed. The guests that were stuck go first and alone.
- * If they cannot, the drain waits for a regular start of its schedule, and is tried at most weekly unless one of them has changed.
+ * If they cannot, the drain stays due, but is tried at most weekly unless one of them has changed.
  */
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { chooseEvacuationMethod, evacuationRestartsGuest, isHaManagedGuest } from '../../../../model/guest-policies/evacuation-method.ts';
@@ -27,14 +27,21 @@ export function getDrainRetryMs({ atMs, wasRetry }: FailedDrain): number {
 }
 
 /**
- * Keeps a drain that has just failed out of the retries, if they would interrupt other guests.
+ * Keeps a drain that has just failed out of the retries for a week, if they would interrupt other guests.
  *
  * @param cluster - The cluster as it was before the drain.
  */
-export function delayDisruptiveDrain(node: string, limit: NodeLimit, cluster: ClusterState, config: RunConfig): NodeLimit {
+export function delayDisruptiveDrain(
+  node: string,
+  limit: NodeLimit,
+  cluster: ClusterState,
+  config: RunConfig,
+  runBeganAtMs: number,
+): NodeLimit {
   const stuck = listActiveGuests(cluster, node).filter((guest) => limit.stuckGuests?.some(({ vmid }) => vmid === guest.vmid));
   if (stuck.length === 0 || !wouldInterruptOthersFirst(node, stuck, cluster, config)) return limit;
-  return { ...limit, evidence: limit.evidence === '' ? delayReason : `${limit.evidence}; ${delayReason}`, isLasting: true };
+  const evidence = limit.evidence === '' ? delayReason : `${limit.evidence}; ${delayReason}`;
+  return { ...limit, evidence, notBeforeMs: runBeganAtMs + drainRetryDelayMs };
 }
 
 /** Lists the guests that are still as they were when the drain failed. */
@@ -83,7 +90,7 @@ export function listDelayedDrains(
         headline: failed.headline,
         evidence: mayStopLate ? lateStopReason : delayReason,
         advice: failed.advice,
-        ...(interruptsOthers ? { isLasting: true } : { notBeforeMs }),
+        notBeforeMs,
       },
     ];
   });

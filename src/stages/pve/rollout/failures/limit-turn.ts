@@ -46,7 +46,7 @@ export async function limitTurn(
   context: RunContext,
 ): Promise<void> {
   const limit = getPauseCodeProperties(error.code).stuck === true ? await addStuckGuests(found, node, context) : found;
-  await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config)));
+  await context.record(toNodeLimitEvent(delayDisruptiveDrain(node, limit, beforeTurn, context.runtime.config, context.state().beganAtMs)));
 }
 
 function findLimitForChecks({ blockers, reason }: ChecksBlockedError, node: string, context: RunContext): NodeLimit | undefined {

@@ -39,23 +39,23 @@ function buildCluster(...guests: readonly GuestFacts[]): ClusterState {
   return clusterState({ guests, ha: knownValue(ha([service('vm:102', 'pve1'), service('ct:104', 'pve1')])) });
 }
 
-for (const [what, stuck, others, isLasting] of [
+for (const [what, stuck, others, isDelayed] of [
   ['a stuck VM can go before a container', [vm], [container], false],
   ['HA would restart a container first', [vm], [container, haContainer], true],
   ['a stuck HA guest cannot go before a container', [vm, haVm], [container], true],
   ['the others move live or stay', [haContainer], [vm, left], false],
   ['no guest was stuck', [], [haContainer], false],
 ] as const)
-  test(`a failed drain ${isLasting ? 'waits for a regular start' : 'is retried'} if ${what}`, () => {
+  test(`a failed drain ${isDelayed ? 'waits for a week' : 'is retried'} if ${what}`, () => {
     const given = { ...limit, stuckGuests: stuck.map(({ vmid }) => ({ vmid, method: '' })) };
     assert.deepEqual(
-      delayDisruptiveDrain('pve1', given, buildCluster(...stuck, ...others), settings),
-      isLasting ? { ...given, evidence: delayReason, isLasting } : given,
+      delayDisruptiveDrain('pve1', given, buildCluster(...stuck, ...others), settings, 1000),
+      isDelayed ? { ...given, evidence: delayReason, notBeforeMs: 561_601_000 } : given,
     );
   });
 
 test('keeps the evidence of a delayed drain, and any other limit as it is', () => {
-  const delay = (given: NodeLimit): NodeLimit => delayDisruptiveDrain('pve1', given, buildCluster(vm, haContainer), settings);
+  const delay = (given: NodeLimit): NodeLimit => delayDisruptiveDrain('pve1', given, buildCluster(vm, haContainer), settings, 1000);
   assert.equal(delay({ ...limit, evidence: 'exit code 1', stuckGuests: failed.guests }).evidence, `exit code 1; ${delayReason}`);
   assert.equal(delay(limit), limit);
 });
@@ -110,7 +110,10 @@ const starts: readonly (readonly [string, Parameters<typeof listDelayed>, boolea
 ];
 for (const [when, given, isDelayed] of starts)
   test(`a drain that has failed is ${isDelayed ? 'left out' : 'not left out'} ${when}`, () => {
-    assert.deepEqual(listDelayed(...given), isDelayed ? [{ ...limit, evidence: delayReason, isLasting: true }] : []);
+    assert.deepEqual(
+      listDelayed(...given),
+      isDelayed ? [{ ...limit, evidence: delayReason, notBeforeMs: (given[0].atMs ?? takenAtMs) + delayMs }] : [],
+    );
   });
 
 test('an ignored shutdown is repeated at most weekly, while its guest is still there', () => {
