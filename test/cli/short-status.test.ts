@@ -43,7 +43,7 @@ test('four problems take at most 40 lines, and each keeps its command', async ()
   assert.match(lines.join(' '), /^4 machines need attention\..* sonarr is down after its update .*restore its backup from 03:0\d on 2 Mar/);
   assert.deepEqual(
     lines.filter((line) => line.startsWith('    ')).map((line) => line.trim()),
-    ['proxroll updates 200', 'proxroll reject --lift --machine 203'],
+    ['proxroll updates 200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
   );
 });
 

@@ -143,12 +143,14 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const { machine, vmid, kind, steps, facts = {} } = problem;
   const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
   if (worksAfterRollback(problem) && facts.setback === undefined) {
+    const retrieval = facts.isSaved === true ? [{ text: 'its changes are kept for a week. To retrieve them, see', command: showAll }] : [];
+    const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined
-        ? [{ text: 'later runs leave that update out for now, so you need not act. For the details, run', command: showAll }]
-        : [];
+        ? [{ text: 'later runs leave that update out for now, so you need not act' }, ...details]
+        : retrieval;
     const text = 'you need not act. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
-    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }];
+    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
   // A skip has no copies, so a step without a command is the repair that follows a diagnosis.
