@@ -304,18 +304,18 @@ resilvered resilvering resolution resolve resolved resolvenextbootkernel resolve
 resources.cfg respected respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration
 restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld restart_for_fixes restartcount restarted
 restarting restartingunits restarts restartsec restoration restore restored restores restoring restrict restricted result
-result.stderr result.stdout results resume resumed retention retried retries retry retry-after retry-connrefused retry_minutes
-retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused reverse review
-revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky role roles
-roll roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling rolling-back rom
-romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes routine row row-only
-row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby rule ruled rules rules.cfg run run-index.json run.abandoned
-run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known running.value
-runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety
-said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state save_env saved
-saved-state saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json scheduled
-scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type
-sealed search searched second seconds secret secret-store secrets section secure security security-fix security-fixes
+result.stderr result.stdout results resume resumed retention retried retries retrieve retry retry-after retry-connrefused
+retry_minutes retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused
+reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky
+role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling
+rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes
+routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby rule ruled rules rules.cfg run run-index.json
+run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known
+running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely
+saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state
+save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json
+scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal
+seal_type sealed search searched second seconds secret secret-store secrets section secure security security-fix security-fixes
 security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
 separately series serve served server serverauth servers serves servfail service service-files service-type service.d
 service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid
