@@ -171,7 +171,7 @@ test('a later result is no all-clear, and says that it has not checked an earlie
   assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* That is from an earlier check/);
 });
 
-function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps'>[]) {
+function readResult(state: Partial<RunState>, ...skips: readonly Pick<MachineProblem, 'machine' | 'summary' | 'steps' | 'facts'>[]) {
   const problems = skips.map((skip): MachineProblem => ({ ...skip, kind: 'unpatched', sinceMs: 0, run: 'tonight' }));
   const plain = describeResult({ ...toRunState([began]), run: 'tonight', phase: 'finished', ...state }, problems);
   return readLastMessage({ messages: [{ ...emptyResult, plain }] });
@@ -183,6 +183,17 @@ test('advice that stops a guest also says how to start it again', () => {
     { machine: 'pve2', summary: 'HA has failed', steps: toAdviceSteps(formatClearHaErrorHint('vm:102')) },
   );
   for (const text of [push, mail]) assert.match(text, /--state disabled\n.*\n {4}ha-manager set vm:102 --state started/);
+});
+
+test('the subject of a skipped reboot names the obstacle', () => {
+  const skips = ['pve1', 'pve2'].map((machine) => ({ machine, summary: '', steps: [], facts: { rebootObstacle: 'ct 101 is locked' } }));
+  assert.match(readResult({}, ...skips).mail, /^pve1 and pve2 were not rebooted, because ct 101 is locked /);
+});
+
+test('the owner is no longer asked to wait once a problem has lasted', () => {
+  const skip = { machine: 'nas', summary: '', steps: [{ text: 'later runs try again; if this lasts, see the log on the machine' }] };
+  assert.match(readResult({ lastAtMs: 0 }, skip).mail, /\nLater runs try again\. If this lasts, see the log on nas\./);
+  assert.match(readResult({ lastAtMs: 7 * 86_400_000 }, skip).mail, /\nThis has lasted since 1 Jan, and needs you\. See the log on nas\./);
 });
 
 test('an offline node heads the result once, without the command that removes it', () => {

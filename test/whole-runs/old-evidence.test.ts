@@ -116,6 +116,6 @@ test('a skipped reboot is explained by its obstacle, not by its reasons', async 
   const { until, type } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, 'guests.policy: { 201: shutdown }', weekly);
   await until(10, '05:00');
   const status = (await type('status')).output.replaceAll(/\s+/g, ' ');
-  assert.match(status, /Its reboot was skipped, because vm 201 .* failed to shut down .* shut that guest down yourself/);
+  assert.match(status, /was not rebooted, because vm 201 .* failed to shut down\b.* stop guest 201 yourself/);
   assert.doesNotMatch(status, /is installed/);
 });

@@ -3,7 +3,7 @@ import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { formatScheduleOption, getScheduleName } from '../../model/schedules/run-schedule.ts';
 import type { RunState } from '../journal/run-state.ts';
 
-const cause = 'it has missed a scheduled start during a pause, and the resumed run installed only the updates from before that';
+const cause = 'it has missed a scheduled start during a pause, so it lacks any updates that were released meanwhile';
 
 /** The next turn ends this work, and so does a refresh that finds nothing pending. Under an approval, newer updates wait on purpose. */
 export function addWorkOfMissedStart(record: MachineRecord, state: RunState): MachineRecord {

@@ -37,6 +37,7 @@ function describeSkippedReboot({ headline, evidence, stuckGuests = [] }: NodeLim
   const guests = `${stuckGuests.length === 1 ? 'guest' : 'guests'} ${formatList(stuckGuests.map(({ vmid }) => `${vmid}`))}`;
   return {
     headline: `its reboot was skipped, because ${headline}`,
+    rebootObstacle: headline,
     ...omitUndefined({
       evidence: evidence || undefined,
       setback: stuckGuests.length === 0 ? undefined : `the reboot can go ahead if you stop ${guests} yourself just before the next run`,

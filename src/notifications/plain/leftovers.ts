@@ -101,11 +101,7 @@ export function describeWarnings(
       const describe = (one: string, many: string, details: readonly string[]): readonly Paragraph[] =>
         describeMachines(level, machines, one, many).map((lead) => ({ ...buildParagraph(level, '', details, steps), ...lead, machines }));
       if (isDelay === true) return { ...buildParagraph('minor', `The guests of ${subject} were slow to leave or shut down`), machines };
-      if (isPlanChange === true)
-        return describe('had other updates than planned', 'had other updates than planned', [
-          headline,
-          'you need to do nothing about this',
-        ]);
+      if (isPlanChange === true) return describeMachines('minor', machines, 'had other updates pending than planned, which is no fault');
       if (new Set(machines).size > 1) {
         const predicate = `each have this warning: ${punctuate(isPredicate(headline) ? `it ${headline}` : headline)}`;
         return describe(predicate, predicate, age);

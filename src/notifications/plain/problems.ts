@@ -4,7 +4,7 @@ import type { Paragraph, ParagraphLevel, Statement } from '../../model/notificat
 import { problemKinds, type ProblemKind } from '../../model/records/machine-record.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDays } from '../../model/text/format.ts';
-import { describeProblem, worksAfterRollback } from '../../report/status/problem-text.ts';
+import { describeProblem, getShortName, worksAfterRollback } from '../../report/status/problem-text.ts';
 import type { Alert } from '../news-and-reminders.ts';
 import { capitalize, toInstructions } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
@@ -13,7 +13,7 @@ import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
 const maxMembers = 8;
 /** The owner needs no reminder of a problem that is younger than this. */
 const recentMs = 3 * 86_400_000;
-const outdatedNote = { text: 'That is from an earlier check, and may be solved by now.' } as const;
+const outdatedNote = { text: 'That is from an earlier check, so ignore it if you have fixed the cause since.' } as const;
 const statusAdvice = [{ text: 'To see what to do, run', command: 'proxroll status' }] as const;
 
 export interface MachineStatement extends Omit<Statement, 'headline'> {
@@ -26,13 +26,13 @@ export interface MachineStatement extends Omit<Statement, 'headline'> {
 /** Machines in the same condition share a paragraph, so that thirty failures make no longer a push than three. */
 export function groupStatements(statements: readonly MachineStatement[]): readonly Paragraph[] {
   const merge = (group: readonly [MachineStatement, ...MachineStatement[]]): readonly Paragraph[] => {
-    const [{ level, predicates, details, advice }] = group;
+    const [{ machine, level, predicates, details, advice }] = group;
     const machines = group.map(({ machine }) => machine);
     const shared = {
       details: group.every((other) => isDeepStrictEqual(other.details, details)) ? details : [],
       advice: group.every((other) => isDeepStrictEqual(other.advice, advice)) ? advice : [],
     };
-    const own = new Set(machines).size > 1 ? { details: applyToEach(shared.details) } : {};
+    const own = new Set(machines).size > 1 ? { details: applyToEach(shared.details) } : { advice: nameMachine(machine, shared.advice) };
     return describeMachines(level, machines, ...predicates).map((paragraph) => ({ ...paragraph, ...shared, ...own, machines }));
   };
   return groupBy(statements, ({ level, predicates }) => `${level}/${predicates[0]}`).flatMap((group) => {
@@ -44,6 +44,11 @@ export function groupStatements(statements: readonly MachineStatement[]): readon
     const names = cases.length > maxMembers ? {} : { fullHeadline: undefined };
     return merge(group).map((paragraph) => ({ ...paragraph, ...names, details: [], advice: [], members }));
   });
+}
+
+/** The subject also names the sender, which a reader may take for "the machine". */
+function nameMachine(title: string, advice: Statement['advice']): Statement['advice'] {
+  return advice?.map((step) => ({ ...step, text: step.text.replace(/(?<=\bon )the machine\b/i, () => getShortName(title)) }));
 }
 
 /** A cause is worded for one machine, so its "it" has nothing to refer to after several names. */
@@ -61,7 +66,7 @@ const pluralForms = new Map(
 );
 
 function toPlural(predicate: string): string {
-  return predicate.replaceAll(/\w+/g, (word) => pluralForms.get(word) ?? word);
+  return predicate.replaceAll(/because .*|\w+/g, (word) => pluralForms.get(word) ?? word);
 }
 
 export function stateProblems(problems: readonly MachineProblem[], nowMs: number): readonly MachineStatement[] {

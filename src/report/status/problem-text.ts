@@ -26,6 +26,7 @@ export interface ProblemText {
 }
 
 const maxEvidenceLength = 160;
+const lastingMs = 3 * 86_400_000;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const [condition, urgency] = judgeCondition(problem);
@@ -36,7 +37,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     details: [describeCause(problem), describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
       text ? toSentence(text) : [],
     ),
-    advice: toInstructions(addRetryAdvice(chooseAdvice(problem, nowMs), problem)),
+    advice: toInstructions(addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs))),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
 }
@@ -62,6 +63,9 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
     case 'doubt':
       return [`may be broken after its ${facts.rollback === undefined ? 'update' : 'rollback'}`, 'none'];
     case 'unpatched':
+      // "Needs a restart" would invite the very reboot that the obstacle makes unsafe.
+      if (facts.rebootObstacle !== undefined)
+        return [`was not rebooted, because ${facts.rebootObstacle.replaceAll('; ', ', and ')}`, 'none'];
       return [facts.code === 'restart.due' || facts.code === 'restart.withheld' ? 'still needs a restart' : 'was not patched', 'none'];
     case 'possibly-worse':
       return ['may have got worse on its new kernel', 'none'];
@@ -106,6 +110,7 @@ export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
 /** A record of an earlier release has only the summary. */
 function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
+  if (problem.kind === 'unpatched' && problem.facts?.rebootObstacle !== undefined) return quote(evidence ?? '');
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
@@ -147,9 +152,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined
-        ? [{ text: 'later runs leave that update out for now, so you need not act' }, ...details]
+        ? [{ text: 'later runs leave that update out for now, so it needs nothing from you' }, ...details]
         : retrieval;
-    const text = 'you need not act. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
+    const text =
+      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
@@ -161,6 +167,13 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
   return first;
+}
+
+/** Advice to wait and see is stored on a problem's first night, and is wrong once it has lasted. */
+function endWaiting(step: AdviceStep, { sinceMs }: MachineProblem, nowMs: number): AdviceStep {
+  if (nowMs - sinceMs < lastingMs) return step;
+  const urge = `this has lasted since ${formatPastDate(sinceMs, nowMs)}, and needs you; `;
+  return { ...step, text: step.text.replace(/^(?:later runs try again; )?if this lasts, /, urge) };
 }
 
 /** Says what becomes of a missing fix. A machine that is damaged needs its repair first. */

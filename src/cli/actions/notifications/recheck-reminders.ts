@@ -59,7 +59,8 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
     const plain = [buildParagraph('important', `${capitalize(alert.subject)} ${label}`, [], advice)];
     return { ...alert, label, detail: '', steps: toAdviceSteps(advice), plain };
   }
-  const blocker = (await listBlockers(runtime, schedule)).find((finding) => keys.includes(getFindingKey(finding)));
+  const blockers = await listBlockers(runtime, schedule);
+  const blocker = blockers.find((finding) => keys.includes(getFindingKey(finding)));
   const next = await readNextAttempt(runtime, schedule);
   const retry = next && `the timer tries again on ${formatWeekdayDateTime(next.atMs)}`;
   if (blocker !== undefined) {
@@ -77,13 +78,20 @@ async function recheckStart(runtime: Runtime, alert: Alert, keys: readonly strin
   if (await wasApprovedTooLate(runtime, alert, next)) return undefined;
   const label = 'has not made up for a missed start';
   const detail = retry ?? 'the timer tries again at its next time';
-  const advice = rich`to run it now: ${cmd`proxroll run${formatScheduleOption(schedule)}`}`;
+  const advice = rich`to run it now: ${cmd`proxroll run${formatScheduleOption(schedule)} --now`}`;
   return {
     ...alert,
     label,
     detail,
     steps: toAdviceSteps(advice),
-    plain: [buildParagraph('important', `${capitalize(alert.subject)} ${label}`, [detail], advice)],
+    plain: [
+      buildParagraph(
+        'important',
+        `${capitalize(alert.subject)} ${label}`,
+        [blockers.length === 0 ? 'the checks find nothing in its way now' : '', detail],
+        advice,
+      ),
+    ],
     alarm: { ...alert.alarm, severity: 'warning' },
   };
 }
