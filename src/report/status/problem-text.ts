@@ -148,7 +148,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const { machine, vmid, kind, steps, facts = {} } = problem;
   const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
   if (worksAfterRollback(problem) && facts.setback === undefined) {
-    const retrieval = facts.isSaved === true ? [{ text: 'its changes are kept for a week. To retrieve them, see', command: showAll }] : [];
+    const retrieval =
+      facts.isSaved === true
+        ? [{ text: 'data written in that time is kept for a week after the rollback. If you miss any, see', command: showAll }]
+        : [];
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined
