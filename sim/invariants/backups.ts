@@ -7,6 +7,7 @@ import type { TimedWorldCommand } from '../world/events.ts';
 import { readBackupStorage, readRecentBackupAgeMs } from './configuration.ts';
 import { describeCommand } from './disruptions.ts';
 import { findFirstViolation, getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+import type { SimBackup } from '../cluster/backups.ts';
 
 export function checkBackupsKept(history: RunHistory): string | undefined {
   const { world, facts, journal } = history;
@@ -26,7 +27,7 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
     if (by !== 'proxroll') return undefined;
     if (owner === 'user') return `the user's backup ${volid} was ${how}`;
     const removed = world.backups.listAt(index).find((backup) => world.backups.getVolid(backup) === volid);
-    if (removed === undefined) return undefined;
+    if (removed === undefined || isExpiredSavedState(removed, facts[index]?.atMs ?? 0)) return undefined;
     const others = world.backups.listAt(index).filter((other) => other !== removed && other.vmid === vmid && other.owner === 'proxroll');
     const turns = listChangingTurns(vmid, index, history);
     const [firstOpen] = turns.slice(turns.map(({ hasFailed }) => hasFailed).lastIndexOf(false) + 1);
@@ -40,6 +41,11 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
       ? `${volid} was ${how} although the guest has no newer backup`
       : undefined;
   });
+}
+
+/** What a rollback has saved holds the damage, so it is no way back. It is promised for a week, give or take the length of a run. */
+function isExpiredSavedState({ notes = '', atMs }: SimBackup, nowMs: number): boolean {
+  return notes.startsWith('before the rollback of ') && nowMs - atMs >= 167 * 3_600_000;
 }
 
 /** A backup loses its protection only for its deletion. */
