@@ -24,7 +24,7 @@ export interface MailBlock {
 
 export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
   const [first] = sortParagraphs(plain);
-  const hidesProblem = first?.level === 'success' && plain.some(({ level }) => level === 'known');
+  const hidesProblem = first?.level === 'success' && !first.headline.includes(', but ') && plain.some(({ level }) => level === 'known');
   return `${limitWords(first?.headline ?? outcome)}${hidesProblem ? openProblemNote : ''}`;
 }
 

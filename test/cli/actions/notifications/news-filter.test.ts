@@ -125,6 +125,8 @@ class Site {
 }
 
 const [routine, info, error] = [['routine info: outcome'], ['info: outcome'], ['error: outcome']];
+const routineWithProblem = ['routine info: outcome, but an earlier problem is still open'];
+const infoWithProblem = ['info: outcome, but an earlier problem is still open'];
 const unchanged = { packages: 0, left: ['work remains'] };
 const obstacle = { headline: 'it is stuck', evidence: '', advice: '' };
 const nodeTurn = { node: 'pve2', packages: 0, rebooted: false, left: [], atMs: 0 };
@@ -140,14 +142,14 @@ const knownFailureCases: readonly (readonly [string, Partial<RunState>, readonly
   ['the same failure', { ...withTurn({ packages: 0, failed: true }), droppedSteps: [startStep('upgrade')] }, []],
   ['a skipped turn', withTurn(unchanged), []],
   ['an unchanged application', { ...withTurn({ packages: 0, ranUpdateCommand: true }), ...withSteps(['update-app'], 'unchanged') }, []],
-  ['an updated application', withTurn({ ...unchanged, ranUpdateCommand: true }), routine],
-  ['an installed package', withTurn({ ...unchanged, packages: 1 }), routine],
-  ['a restarted daemon', withTurn({ ...unchanged, restartedCephDaemons: 1 }), routine],
-  ['a restarted guest', withTurn({ ...unchanged, rebooted: true }), routine],
-  ['other completed work', withTurn({ packages: 0 }), routine],
-  ["a node's turn", { nodesDone: [{ ...nodeTurn, failed: true }] }, routine],
-  ['a rebooted node', { nodesDone: [...withTurn(unchanged).nodesDone, { ...nodeTurn, rebooted: true }] }, info],
-  ['a monthly success', { ...withTurn(), schedule: monthly }, info],
+  ['an updated application', withTurn({ ...unchanged, ranUpdateCommand: true }), routineWithProblem],
+  ['an installed package', withTurn({ ...unchanged, packages: 1 }), routineWithProblem],
+  ['a restarted daemon', withTurn({ ...unchanged, restartedCephDaemons: 1 }), routineWithProblem],
+  ['a restarted guest', withTurn({ ...unchanged, rebooted: true }), routineWithProblem],
+  ['other completed work', withTurn({ packages: 0 }), routineWithProblem],
+  ["a node's turn", { nodesDone: [{ ...nodeTurn, failed: true }] }, routineWithProblem],
+  ['a rebooted node', { nodesDone: [...withTurn(unchanged).nodesDone, { ...nodeTurn, rebooted: true }] }, infoWithProblem],
+  ['a monthly success', { ...withTurn(), schedule: monthly }, infoWithProblem],
 ];
 for (const [what, state, expected] of knownFailureCases)
   test(`after a known failure, ${what} sends ${expected[0] ?? 'nothing'}`, async () => {
@@ -218,8 +220,8 @@ test('warns once of a waiting restart, until it has happened', async () => {
   assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
   assert.deepEqual(await site.finish(withSkip({ onlyNeedsRestart: true })), []);
   const warnings = [{ subject: wiki, headline: 'the old program still runs', advice: '', atMs: 2, isRestartDue: true }] as const;
-  assert.deepEqual(await site.finish({ ...install('libxml2'), warnings }), routine);
-  assert.deepEqual(await site.finish({ ...install('libc6'), schedule: monthly }), info);
+  assert.deepEqual(await site.finish({ ...install('libxml2'), warnings }), routineWithProblem);
+  assert.deepEqual(await site.finish({ ...install('libc6'), schedule: monthly }), infoWithProblem);
   await site.finish(withSkip({ upToDate: true }));
   assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
 });
