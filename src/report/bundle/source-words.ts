@@ -212,180 +212,181 @@ mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means
 member members membership memory memory_reserve_percent memorybytes memtotal menu merge mergedconfig mergerfs mess message
 message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error
 mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration
-migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes mirror mirrors misplaced missed missing
-missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify modularitylabel
-module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled
-monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts mounts.flatmap mounts.length move
-move-guests moved moves moving mp ms much multipart multipath multipathd must muted mv my n naccept name name-server name.key
-named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices
-needrestart needrestart-ver needs needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net
-net_id net_setup_link netstat network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel
-new_kernel new_kernel_series_days new_vmid newer newer-snapshots newermt newest newest-on-zfs newkey newly next next-boot next-run
-next-schedule next_entry nextelapseusecrealtime nf nfc nfs nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run
-no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
-no-options no-pager no-quorum no-refresh no-release-info no-remove no-return no-space no-subscription no-trial
-no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody
-nocanonicalize node node-affinity node-driver node-health node-id node-maintenance node-rollback node.done node.drained node.js
-node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port
-nodev nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive
-noout noproxy nor norebalance norecover normal normally noscrub nosnaptrim nosuffix nosuid not not-after not-allowed-nodes
-not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted
-not-now not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do
-nothing-to-report notice notieragent notification notifications notify notime notimp notmounted noup nouveau now npm npm.ca_file
-npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy
-ntpsynchronized nul null number numbered numeric nuser-agent nvidia nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object
-object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of off off-during-runs
-off-node offer offered offers offline offline-migration offset often ok ok-to-stop old old-kernel old_crush_straw_calc_version
-old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure on-link on_repository_change
-onbehalfof onboot oncalendar once one one-time ones online only only-upgrade onto oom open open-problem opened openldap
-openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating operation operations operator
-opt option optional options options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin
-original originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan
-osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data
-out-of-data-space out-of-support out-truncated out_of_data outage outcome outdated outform outlet outlets output output-fields
-output-format outside outstanding over overdue overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service
-ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256 pacific package package-hold package-upgrade package-versions
-packages packages.added pacman page paid panic parameter parent parse parsed parselineafter part partial partially partition
-partitions partitions.length partlabel partly parts partuuid pass pass-stdin passed passed-through passes passin passing
-passphrase passthrough passwd password past past-upgrades patch patchable patched patches patching path path.replaceall paths
-pause pause-and-cancel pause-between pause.requested paused paused-run pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci
-pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period periodic perl permanently permission permissions
-persists person personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed
-pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi
-php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back
-pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt
-pkgcache place placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner
-plans platform please plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
-pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
-pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive posix possible possible-failure
-possibly possibly-worse post post-invoke post-invoke-success postgres postgresql postgresql-17 postinst postpone postponed power
-power-cycle ppid pr pre-invoke precheck precondition preconditions predict pref prefer preferences preferencesparts prefers
-prefetch-drain prefix prelook preparation prepare prepared preparing present present.length present.some presents pretty_name
-prevent prevents preview previous previously print print-architecture print-uris print_new_entries print_pins printed printf
-prints priorities priority private privileged privileges probably probe probed probes problem problems problems.html proc
-procedure proceed process processes processess processing processstoppederror produced program program.js programs programss
-progress prometheus promises prompt property prose protect protect-off protect.failed protected protection proto prove proven
-provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
-proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel
-proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service
-proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
-proxroll-page-act.socket proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update
-proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service
-proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune
-prune-backups pruning prw ps psql pub public publickey published pubout purge purged_snapdirs purging purpose push put put-back
-puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager
-pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1
-pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
-pveversion pwd py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
-qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
-qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
-quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise
-ran rand random raspbian raw rb rbd rc-service rc-status rc.starting rdb re-enable re-enabled reach reachable reached reaches
-reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
-reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only
-reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
-rebooting rebootonly reboots rebuild rebuilds rebuilt receive receive_guests received receiver receives recent recent_crash
-recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover recovered recovering
-recovery recovery_deletes recreate recreated recreating recur red reduce redundancy reef references refreservation refresh
-refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered
-regression regular regularly rehearse reindex reinstall reinstalled reinstalls reject rejected rejected-version rejecting
-rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-applications
-release-boot release-ceph release-host release-interfaces release-packages release-sources release-space release-sysctl
-release-unfinished release-upgrade.service release-version release.gpg released releases reliably reload reloaded reloading
-relocate rely remain remain-after-exit remaining remains remark remember remember-guest reminders remote removable removals remove
-remove-job remove_job removed removed-packages removes removing remv rename renamed renamed-interface renames renew renewal
-renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repairs repeat repeat-maintenance-request
-repeated repeating repeats replace replaced replaced-programs replaces replacing replica replica-migration replicas replicate
-replicated replication replication.cfg replies repo_uri repoid repoquery report report-exit-code report-failure reported
-reportformat reporting reports repositories repository req reqopt request request-again request-ha-move request-ha-state
-request.env request_start request_start_balance request_stop requested requesting requests require require-osd-release
-require_osd_release required requiredby requirements requires resembles resend reserve reset reset-failed resets resilver
-resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources
-resources.cfg respected respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration
-restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld restart_for_fixes restartcount restarted
-restarting restartingunits restarts restartsec restoration restore restored restores restoring restrict restricted result
-result.stderr result.stdout results resume resumed retention retried retries retrieve retry retry-after retry-connrefused
-retry_minutes retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused
-reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky
-role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled rolled-back rolling
-rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route routed router routes
-routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby rule ruled rules rules.cfg run run-index.json
-run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel running-machine running.known
-running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec runuser rw rz s safe safely
-saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday save save-log save-state
-save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan schedule schedule-now schedule-queue.json
-scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes script scripts scrub scsi sdn seal
-seal_type sealed search searched second seconds secret secret-store secrets section secure security security-fix security-fixes
-security-updates sed see seems seen sees select selected selects self-signed selinux send sendmessage sends sent separate
-separately series serve served server serverauth servers serves servfail service service-files service-type service.d
-service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial setenv setopt setpriv sets setsid
-setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum shamir share shared shares shell
-shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold showmanual shown
-shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig sigkill sign
-signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate simulated
-since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines skipping skips
-slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed smartctl smb smbd.service
-smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest snapshot.json
-snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount software-defined solved some somebody someone
-something soon sooner sort sortbitwise sorted source source_monotonic_timestamp sourcelist sourceparts sources sources-switched
-space spaces spare spares sparesstopped spbstest special specify spent spice split split-brain splitcommandlineatspaces sport
-spvetest sqlite sqlite3 squid src srcpkgcache srv srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa
-ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sst sta stable stage stages stale stall stalled standalone
-standby standby-replay start start+1 start-and-remove start-guests start-here start-job start-operation start-osds start-update
-started starting starts starttls startup stat state state.startedat state.status states static static_configs stats status
-status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout steady step step-ca step.abandoned step.acting
-step.done step.retried step.started steps steps.planned still still-up stop stop-daemons stop-guests stop-nodes stop-or-pause
-stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage storage-redundancy storage-server storage-servers
-storage.cfg storage_servers storages store stored stores stranded strange stream streams strict string strongswan
-strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet subscription substate substr
-subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers suitable suite suites suits sum
-summary sun sunday superseded supervise supervisorctl supervisord support support_end supported supports sure survive survives
-suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync sync-direction synced
-synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread system system-site-packages systemctl systemd
-systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit systemd-networkd systemd-run
-systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id systemd_user_unit systems t table tables tag tags tail
-take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram telemetry_changed tell template
-temporarily temporary ten tenth term test test-builtin tested testing tests text text.matchall text.split textquery than that thaw
-thawed the their theirs them themselves then there these they thick thin thin_pool_autoextend_threshold thing things thinpool
-thinpools third third-party this those three threshold through throw throws thu thursday tib tidy tied time time-to-stop timed
-timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off timer-property timer-was-off timers timerscalendar
-timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals to to_jsonb today together token told told-ahead
-tolerate tolerated tomorrow too too-long too-many too-much-output too-old too_few_pgs took tool tools top top-most total touch
-towards tpm tpm2-pin tr tracking tracks traffic transaction transfer transfers transient transport trap treated tree trial
-trial.failed trial.list trial.sources tried tries trigger triggeredby triggers trixie trouble troubles true truenas truncated
-trust trust-model trusted trusts try try-kernel trying ts tteck tu1 tue tuesday tunnel turn turn.doubtful turn.interrupted
-turn.skipped turn.undone turned turning turns twelve twice two two-factor two-node two_node tx1 type typeconfig types typical typo
-tz tzif u u+x uap uas ubuntu ubuntuesm ucf-dist ucsta udev udevadm udp udplisteners udpports uefi ui uid ulimit umask umount un
-unable uname unattended unattended-upgrade unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised
-unavailable unavailable-resources unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear
-unconfirmed undecided undef undeletable under under-way understood undo undo.failed undoes undoing undone undrain
-undrain.not-ready unexpected unexpectedly unexplained unfinished unfinished-run unfinished-snapshot unfixed unhealthy unheard
-unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate units unix unknown unknown-package unknownvalue
-unless unlimited unlisted unload unlock unlock-and-remove unlocked unlocks unlogged unmarked unmask unmasked unmount unmounted
-unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unplanned unprivileged
-unprotected unproven unreachable unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill unsafe
-unscheduled unseen unselected unset unset-group unsetting unstable unsuitable unsupported untested until until-acting
-until-resumed untilms untold untouched untried unusable unused unverified up up-again up-to-date update update-app update-command
-update-grub update-initramfs update-state update-trials update-trials.json updatecerts updatecommand updated updateinfo updates
-updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid
-uplink upload uptime uptimes uptodate urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used used-approval.json
-usedbyrefreservation user userrefs users userspacetimestampmonotonic uses usesdatabases using usr usual usually usw utc utc0
-utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor
-venv venv-system venv-user verbose verification verified verified-update verify verifying version version.rejected
-version_codename version_id versions veth vga vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor
-vm.guestagent vm.monitor vm_memory vmid vmids vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden
-votes-unknown voting vyos vz vzcreate vzdestroy vzdump vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait
-wait-cancelled wait_for wait_for_all waited waitforall waiting waits waived wake-at wake-server wal want wanted wantedby wants
-warn warned warning warning..warning warnings warns was watch watchdog watched watching way ways wc wd web web-interface
-web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down were wg what when when-needed
-when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why why-not wildcards will
-winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks with-new-pkgs with-schedule
-with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld withheldcommand withhold within
-without without-effect word words words.push work work-left work-remaining work.postponed work.remaining worked worker workers
-working workloads works world worse would writable write write-code-cache write-rejections writes writing written wrong wrote wt
-www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev
-xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped
-zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd zvols zypper
+migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes mirror mirrors misplaced miss missed
+missing missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify
+modularitylabel module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down
+mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts
+mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath multipathd must muted mv my n
+naccept name name-server name.key named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly necessary
+need needed needed_kib neededdevices needrestart needrestart-ver needs needs-operator needs-repair needs-restart needsrestart
+negative neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks never
+never-include-phased-updates neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots
+newermt newest newest-on-zfs newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime nf nfc nfs
+nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run no-all-versions no-answer no-block no-checks
+no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-refresh
+no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump
+no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity node-driver node-health
+node-id node-maintenance node-rollback node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs
+nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodev nodown noerror nofail nofailback nofsroot nogroup
+noheadings noin non-default non-loopback none nonemptylines noninteractive noout noproxy nor norebalance norecover normal normally
+noscrub nosnaptrim nosuffix nosuid not not-after not-allowed-nodes not-approved not-back not-drained not-due not-enabled
+not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-ready not-redundant not-started
+not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification notifications
+notify notime notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx
+nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nuser-agent nvidia
+nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_unfound observation observed obstacle obstacles
+occur occurrence octopus od odd of off off-during-runs off-node offer offered offers offline offline-migration offset often ok
+ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on
+on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only
+only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf
+opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered orderly
+org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down osd_filestore
+osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other
+other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support out-truncated out_of_data outage
+outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overdue overfill overlap
+overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256
+pacific package package-hold package-upgrade package-versions packages packages.added pacman page paid panic parameter parent
+parse parsed parselineafter part partial partially partition partitions partitions.length partlabel partly parts partuuid pass
+pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password past past-upgrades patch patchable
+patched patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused paused-run
+pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per
+perhaps period periodic perl permanently permission permissions persists person personalities pg_availability pg_database
+pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp
+phase phased php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid
+pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned
+pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
+plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman podman-restart.service point
+policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
+pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
+portals ports positive posix possible possible-failure possibly possibly-worse post post-invoke post-invoke-success postgres
+postgresql postgresql-17 postinst postpone postponed power power-cycle ppid pr pre-invoke precheck precondition preconditions
+predict pref prefer preferences preferencesparts prefers prefetch-drain prefix prelook preparation prepare prepared preparing
+present present.length present.some presents pretty_name prevent prevents preview previous previously print print-architecture
+print-uris print_new_entries print_pins printed printf prints priorities priority private privileged privileges probably probe
+probed probes problem problems problems.html proc procedure proceed process processes processess processing processstoppederror
+produced program program.js programs programss progress prometheus promises prompt property prose protect protect-off
+protect.failed protected protection proto prove proven provide provides provisioned provisioner provisioner-password-file proxlb
+proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool
+proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve
+proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog proxroll-config proxroll-config.5
+proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket proxroll-page.service proxroll-page.socket
+proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs
+proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy
+proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps psql pub public publickey published pubout purge
+purged_snapdirs purging purpose push put put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware
+pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0
+pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon
+pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest pveversion pwd py pypy python python3 python3-venv python3.11
+python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi
+qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying
+querystring question queued quick quick-boots quiet quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq
+rabbitmq-server radio radosgw rahz raid raid-complete raise ran rand random raspbian raw rb rbd rc-service rc-status rc.starting
+rdb re-enable re-enabled reach reachable reached reaches reactivated read read-only read-rejections read_start readable
+readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really reason reasons rebalance rebalancing
+reboot reboot-due reboot-given-up reboot-method reboot-only reboot-request reboot-required reboot.announced reboot.deadline
+reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilds rebuilt receive
+receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently recipe recipes recommended record
+recorded recording records recover recovered recovering recovery recovery_deletes recreate recreated recreating recur red reduce
+redundancy reef references refreservation refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse
+refused refusedcommanderror refuses regid registered regression regular regularly rehearse reindex reinstall reinstalled
+reinstalls reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline
+rejoin.kernel-error rejoined release release-applications release-boot release-ceph release-host release-interfaces
+release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version
+release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remark
+remember remember-guest reminders remote removable removals remove remove-job remove_job removed removed-packages removes removing
+remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable
+repaired repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs
+replaces replacing replica replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid
+repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt
+request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested
+requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles resend
+reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves
+resource resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
+restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld
+restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore restored restores
+restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retrieve retry
+retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returned-late
+returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl
+rlength rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed
+rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates
+rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby
+rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running
+running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror
+runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed
+sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan
+schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped
+scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret secret-store secrets section
+secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux
+send sendmessage sends sent separate separately series serve served server serverauth servers serves servfail service
+service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
+setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
+shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user
+showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down
+sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent
+similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work
+skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed
+smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
+snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount
+software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source source_monotonic_timestamp
+sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest special specify spent spice split
+split-brain splitcommandlineatspaces sport spvetest sqlite sqlite3 squid src srcpkgcache srv srvrestart srvstop ss ssh ssh-copy-id
+ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sst sta stable
+stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here
+start-job start-operation start-osds start-update started starting starts starttls startup stat state state.startedat state.status
+states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout
+steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop
+stop-daemons stop-guests stop-nodes stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
+storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange stream
+streams strict string strongswan strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
+subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
+suitable suite suites suits sum summary sun sunday superseded supervise supervisorctl supervisord support support_end supported
+supports sure survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync
+sync-direction synced synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread system system-site-packages
+systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit
+systemd-networkd systemd-run systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id systemd_user_unit systems
+t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram
+telemetry_changed tell template temporarily temporary ten tenth term test test-builtin tested testing tests text text.matchall
+text.split textquery than that thaw thawed the their theirs them themselves then there these they thick thin
+thin_pool_autoextend_threshold thing things thinpool thinpools third third-party this those three threshold through throw throws
+thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off
+timer-property timer-was-off timers timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals
+to to_jsonb today together token told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old
+too_few_pgs took tool tools top top-most total touch towards tpm tpm2-pin tr tracking tracks traffic transaction transfer
+transfers transient transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby
+triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying ts tteck tu1 tue
+tuesday tunnel turn turn.doubtful turn.interrupted turn.skipped turn.undone turned turning turns twelve twice two two-factor
+two-node two_node tx1 type typeconfig types typical typo tz tzif u u+x uap uas ubuntu ubuntuesm ucf-dist ucsta udev udevadm udp
+udplisteners udpports uefi ui uid ulimit umask umount un unable uname unattended unattended-upgrade unattended-upgrades
+unattended-upgrades.service unattended_upgrades unauthorised unavailable unavailable-resources unavailable_storages uncertain
+unchanged unchecked unchecked_storage unclassified unclear unconfirmed undecided undef undeletable under under-way understood undo
+undo.failed undoes undoing undone undrain undrain.not-ready unexpected unexpectedly unexplained unfinished unfinished-run
+unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end unit-log unitfilestate
+units unix unknown unknown-package unknownvalue unless unlimited unlisted unload unlock unlock-and-remove unlocked unlocks
+unlogged unmarked unmask unmasked unmount unmounted unnamed unpacked unpacking unparsableoutputerror unpatched unpin unpin-kernel
+unpinned-interfaces unplanned unprivileged unprotected unproven unreachable unread unread-changelog unreadable
+unreadablestateerror unrecognised unrecorded-kill unsafe unscheduled unseen unselected unset unset-group unsetting unstable
+unsuitable unsupported untested until until-acting until-resumed untilms untold untouched untried unusable unused unverified up
+up-again up-to-date update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json
+updatecerts updatecommand updated updateinfo updates updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete
+upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb
+usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses
+usesdatabases using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated
+value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose verification verified verified-update
+verify verifying version version.rejected version_codename version_id versions veth vga vgname vgpu view virtiofs virtual
+visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmid vmids vmlist vms vnc vnets.cfg void
+volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump vzdump.conf vzdump.cron
+vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits waived wake-at
+wake-server wal want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog watched watching
+way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went went-down were wg
+what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who whole whose why
+why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node with-local-disks
+with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw withdraw-maintenance-request withdrawn withheld
+withheldcommand withhold within without without-effect word words words.push work work-left work-remaining work.postponed
+work.remaining worked worker workers working workloads works world worse would writable write write-code-cache write-rejections
+writes writing written wrong wrote wt www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
+x-updated-csrf-token x0a x20 x509 x509v3 xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z zfs
+zfs-initramfs zfs-mount.service zfs-pool zfs-stopped zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool zstd
+zvols zypper
 `;
 
 export const sourceFieldNames: string = `
