@@ -410,6 +410,8 @@ test_everything() {
   wait_for_phase tests
   wait_for_phase lint
   if [[ -n ${background_pids[lab]:-} ]]; then
+    # On a busy machine, the phase may not have opened its log yet.
+    touch "$logs/lab.log"
     tail -n +1 -f --pid="${background_pids[lab]}" "$logs/lab.log"
     wait_for_phase lab
   fi
