@@ -71,7 +71,7 @@ test('a running machine is exposed once it has been unreadable for two days', ()
   const row = addUnreadableTime(unread, addUnreadableTime(unread, undefined, dayMs), 2 * dayMs);
   assert.equal(findExposure(row, 2 * dayMs), undefined);
   assert.deepEqual(findExposure(row, 4 * dayMs), { kind: 'unreadable', why: 'down', sinceMs: 86_400_000 });
-  assert.equal(findExposure({ ...row, isStopped: true }, 4 * dayMs), undefined);
+  assert.equal(findExposure(addUnreadableTime({ ...unread, isStopped: true }, row, 4 * dayMs), 4 * dayMs), undefined);
 });
 
 test('the time in which a machine was not read stays on record', () => {
