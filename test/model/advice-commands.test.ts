@@ -72,7 +72,7 @@ test('a marked text leaves none of its commands unmarked', () => {
 
 /** The English words that follow where a command could. */
 const proseWords = toSet(
-  'a add cannot change connect correct either first install it its load move nothing on once patched release run take the update without',
+  'a add cannot change connect correct either first if install it its load move nothing on once patched release run take the update without',
 );
 /** Values complete these commands when the message is built, so the source alone does not show them. */
 const completedAtRunTime = [

@@ -13,7 +13,7 @@ export type FollowedAdvice =
 const connective =
   /^(?:[,;:]? |[,;:]$|(?:and|then|first|to release the hold|to see why, run|to check that|to install skipped updates|to read the changelogs again)\b:?)/;
 /** Advice that is printed as one text separates its alternatives like this. */
-const alternative = /^(?:or|otherwise|only if)\b/;
+const alternative = /^(?:or|otherwise|only if|to patch the other nodes meanwhile)\b/;
 
 export function followAdvice(start: ChangedSite, { text, lines }: PrintedFix, problem: PrintedProblem): FollowedAdvice {
   let site = lines.length === 0 ? start : appendConfig(start, lines);

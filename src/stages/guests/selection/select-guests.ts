@@ -137,7 +137,7 @@ function getHaSkipReason(guest: GuestFacts): SkipReason | undefined {
 export function getNotRunningSkipReason({ status, node }: Pick<GuestFacts, 'status' | 'node'>): SkipReason | undefined {
   if (!status.known)
     return {
-      why: `its node ${node} is down, or reports no guest status`,
+      why: `its node ${node} may be down (${status.why.replace(/^its node /, 'it ')})`,
       remedy: `make sure that ${node} is online and runs pvestatd`,
     };
   if (status.value.kind === 'running') return undefined;

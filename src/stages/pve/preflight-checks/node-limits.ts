@@ -16,7 +16,8 @@ import { hideFollowOnFindings } from './follow-on-findings.ts';
 import { runPreflightChecks, type CheckName } from './preflight.ts';
 import { mayPatchGuest } from './run-scope.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
-import { joinText, listDistinctTexts } from '../../../model/text/rich-text.ts';
+import { replaceInText, joinText, listDistinctTexts } from '../../../model/text/rich-text.ts';
+import { formatSkipNodeHint } from './nodes/storages.ts';
 
 /**
  * What a finding about one node or its guests skips. Any other check may show a failed node, an update that does harm or a cluster without
@@ -157,7 +158,8 @@ type Obstacle = Pick<NodeLimit, 'headline' | 'evidence' | 'advice' | 'checks'>;
 export function summarizeBlockers(blockers: readonly Finding[]): Obstacle {
   const join = (field: 'headline' | 'evidence'): string =>
     [...new Set(blockers.map((blocker) => blocker[field]))].filter((text) => text !== '').join('; ');
-  const advice = listDistinctTexts(blockers.map((blocker) => blocker.advice)).filter((text) => text !== '');
+  const remedies = blockers.map((one) => replaceInText(one.advice, (text) => text.replace(formatSkipNodeHint(one.subject), '')));
+  const advice = listDistinctTexts(remedies).filter((text) => text !== '');
   return {
     headline: join('headline'),
     evidence: join('evidence'),

@@ -37,5 +37,5 @@ test('advises the migrate policy only for a guest that can be migrated', () => {
 
 test('does not suspect a reused VMID if the node reports nothing about the guest', () => {
   const silent = guest(110, { name: '', status: unknownValue('no status') });
-  assert.equal(getGuestSkipReason('dns', silent, 'guests.patch')?.why, 'its node pve1 is down, or reports no guest status');
+  assert.equal(getGuestSkipReason('dns', silent, 'guests.patch')?.why, 'its node pve1 may be down (no status)');
 });

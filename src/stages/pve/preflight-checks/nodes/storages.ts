@@ -86,6 +86,11 @@ export const checkZfs: PreflightCheck = ({ hosts, predictDrainScope }) =>
     };
   });
 
+/** Only a run by hand needs this, because the timer goes on with the other nodes by itself. */
+export function formatSkipNodeHint(node: string): string {
+  return `; to patch the other nodes meanwhile, set nodes.${node}.patch: false`;
+}
+
 function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName {
   const { name, condition, status, action, evidence } = pool;
   const advice = action === '' ? 'follow its advice' : `ZFS advises: ${action}`;
@@ -114,7 +119,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingWithoutCheckName
         subject: node,
         headline: describeZfsPoolProblem(node, pool),
         evidence: [evidence, status].filter((part) => part !== '').join('; '),
-        advice: rich`on ${node}: ${cmd`zpool status -v ${posixQuote(name)}`}; ${advice.replace(/\.$/, '')}`,
+        advice: rich`on ${node}: ${cmd`zpool status -v ${posixQuote(name)}`}; ${advice.replace(/\.$/, '')}${formatSkipNodeHint(node)}`,
       };
     default:
       return condition satisfies never;
