@@ -1,4 +1,4 @@
-/** Reads when apk has changed packages. It records no times, but an upgrade writes each file of a package anew. */
+/** Reads when apk has changed packages. It records no times, but an upgrade rewrites each file of a package. */
 import { commandTimeoutsMs, readOnlyCommand } from '../../../../../clients/core/command.ts';
 import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../../../../../clients/core/query.ts';
 
