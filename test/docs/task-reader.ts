@@ -121,7 +121,7 @@ export class TaskReader {
     const program = await this.open();
     const screen = new FakeTerminal({ columns: 100, isTerminal: false });
     const person = { out: screen, err: screen, prompt: () => Promise.resolve('y') };
-    const argv = line.split(' ').slice(1);
+    const argv = line.replaceAll("'", '').split(' ').slice(1);
     const { exit, out } = await program.calls(argv, isScript ? undefined : person);
     await program.ends();
     return { exit, text: isScript ? out : screen.written };

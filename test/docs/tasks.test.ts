@@ -152,6 +152,68 @@ testTask("Take back last night's update of a guest", {
   },
 });
 
+/** Has vaultwarden rolled back because tzdata cannot be configured, and puts the suspect in the place of `PACKAGE`. */
+async function rollBackAndSuspect(start: Parameters<TaskWork>[0], suspect: string): Promise<TaskReader> {
+  const reader = start({ systems: { 112: { failing: ['tzdata'] } } });
+  reader.placeholders.set('VMID', '112').set('PACKAGE', suspect);
+  assert.match(await reader.type('proxroll run vaultwarden', 6), /rolled back/);
+  return reader;
+}
+
+testTask('Keep one bad package out of a guest', {
+  site: 'single-node',
+  async asWritten(start) {
+    const reader = await rollBackAndSuspect(start, 'tzdata');
+    const [history = ''] = await reader.follow(1);
+    assert.match(history, /ct 112 .* tzdata /);
+    const { apt } = reader.world.guest(112).inside ?? assert.fail('the guest has no system');
+    assert.deepEqual(
+      apt.pending.map(({ name }) => name),
+      ['tzdata'],
+    );
+    apt.failing.clear();
+    await reader.follow(2);
+    assert.deepEqual(countPendingIn(reader.world, 112), [0]);
+    assert.equal(await reader.type('proxroll reject'), 'No version is rejected.');
+  },
+  failures: {
+    async 'when another package was the cause'(start) {
+      const reader = await rollBackAndSuspect(start, 'libssl3t64');
+      const [, , result = ''] = await reader.follow(1, [0, 0, 6]);
+      assert.match(result, /rolled back/);
+      assert.deepEqual(countPendingIn(reader.world, 112), [2]);
+    },
+  },
+});
+
+async function leaveGuestBroken(start: Parameters<TaskWork>[0]): Promise<TaskReader> {
+  const reader = start({ systems: { 112: { losesServices: ['vaultwarden.service'] } } });
+  await reader.appendConfig('guests.patch.vaultwarden: { snapshot: keep }\n');
+  await reader.type('proxroll run vaultwarden', 6);
+  return reader;
+}
+
+testTask('Close the problem of a guest that you have repaired', {
+  site: 'single-node',
+  async asWritten(start) {
+    const repaired = await leaveGuestBroken(start);
+    const system = repaired.world.guest(112).inside ?? assert.fail('the guest has no system');
+    system.services = [...system.services, 'vaultwarden.service'];
+    system.failedUnits = [];
+    assert.doesNotMatch((await repaired.follow(1))[1] ?? '', /Open problem/);
+    const accepted = await leaveGuestBroken(start);
+    await accepted.follow(2);
+    assert.doesNotMatch(await accepted.type('proxroll updates vaultwarden'), /Open problem/);
+    assert.match((await accepted.follow(3))[0] ?? '', /on its node: pct delsnapshot 112 proxroll-/);
+  },
+  failures: {
+    async 'when its service is still down'(start) {
+      const reader = await leaveGuestBroken(start);
+      assert.match((await reader.follow(1))[1] ?? '', /Open problem of ct 112 \(vaultwarden\): needs repair/);
+    },
+  },
+});
+
 testTask('Patch all containers and their applications', {
   site: 'single-node',
   async asWritten(start) {
