@@ -21,6 +21,8 @@ export interface SimPendingPackage {
 }
 
 export class SimAptState {
+  /** When `apt-get update` last ran, successfully or not. */
+  lastUpdateAtMs: number | undefined;
   /** The installed version of each package. */
   readonly installed: Map<string, string>;
   /** The packages that are not fully installed. */

@@ -93,6 +93,14 @@ const causes: Readonly<Record<string, Cause>> = {
   'the server is off at night': { machine: 'ct 110', plant: ({ systemd }) => systemd.switchOffAtNight() },
   'a hold is forgotten': { machine: 'ct 110', plant: ({ systemd }) => systemd.run(['hold', '--cluster', '--reason', 'audit']) },
   'the package is held': { machine: 'ct 110', plant: ({ system }) => system.apt.held.push(library) },
+  'the guest is on hold, and the daily refresh is off': {
+    machine: 'ct 110',
+    plant: ({ systemd }) => {
+      const run = systemd.run.bind(systemd);
+      systemd.run = (argv, ...rest) => (argv.includes('--refresh') ? Promise.resolve({ exit: 0, output: '' }) : run(argv, ...rest));
+      return run(['hold', '110', '--reason', 'migration']);
+    },
+  },
 };
 
 for (const [title, { machine, stages = patchRunStages, plant }] of selectTestCases(Object.entries(causes)))

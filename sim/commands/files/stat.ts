@@ -61,9 +61,9 @@ function printLocalLinkMode(process: SimProcess): number {
   return 0;
 }
 
-/** The package lists of a simulated host always count as just refreshed. */
+/** Until a host's first `apt-get update`, its package lists count as just refreshed. */
 function printLastAptUpdateTime(process: SimProcess): number {
-  process.out(`${Math.floor(process.world.timers.now() / 1000)}`);
+  process.out(`${Math.floor((process.node.apt.lastUpdateAtMs ?? process.world.timers.now()) / 1000)}`);
   return 0;
 }
 

@@ -40,6 +40,7 @@ async function runUpdate(process: SimProcess): Promise<number> {
   world.log.record({ type: 'apt.started', node: node.name, what: 'update', guests: [] });
   const alive = await process.wait(world.around('apt', world.latencies.aptUpdateMs));
   const exitCode = alive ? finishUpdate(process) : 143;
+  node.apt.lastUpdateAtMs = world.timers.now();
   world.log.record({ type: 'apt.ended', node: node.name, what: 'update', exitCode });
   return exitCode;
 }
