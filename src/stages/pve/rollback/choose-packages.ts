@@ -43,7 +43,7 @@ export async function choosePackageRollback(
     return refuse(
       `${name} is not installed on ${node}`,
       '',
-      rich`to see which packages the runs have upgraded: ${cmd`proxroll history ${node}`}`,
+      rich`to see which packages the runs have upgraded: ${cmd`proxroll history node ${node}`}`,
     );
   const obstacle = findObstacle(name, facts);
   if (obstacle !== undefined) return obstacle;

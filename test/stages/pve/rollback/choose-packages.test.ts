@@ -107,7 +107,7 @@ for (const name of ['proxmox-kernel-helper', 'proxmox-default-kernel-doc', 'libp
   test(`does not take ${name} for a kernel`, async () => assert.equal(await choose(name), `${name}=1`));
 
 test('refuses a package that is not installed', async () => {
-  assert.match(await chooseInFull('a', {}, { installed: {} }), /^a is not installed on pve2 \| {2}\| .*: proxroll history pve2$/);
+  assert.match(await chooseInFull('a', {}, { installed: {} }), /^a is not installed on pve2 \| {2}\| .*: proxroll history node pve2$/);
 });
 
 test('refuses a protected package even if no run has upgraded it', async () => {
