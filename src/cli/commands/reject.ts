@@ -186,6 +186,7 @@ async function lift(session: CliSession, name: string | undefined, version: stri
       stillRejected,
       rich`see them with: ${cmd`proxroll reject`}`,
     );
-  if (json) session.printJson(liftedRejectionsOutput, { lifted });
-  else session.print(`Lifted ${pluralize(lifted.length, 'rejection')}: ${describe(lifted)}${stillRejected && `; ${stillRejected}`}.`);
+  if (json) return session.printJson(liftedRejectionsOutput, { lifted });
+  session.print(`Lifted ${pluralize(lifted.length, 'rejection')}: ${describe(lifted)}${stillRejected && `; ${stillRejected}`}.`);
+  if (machine !== undefined) session.print('The next run can install that. Until then, status may still show its old advice.');
 }

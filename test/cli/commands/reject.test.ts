@@ -103,7 +103,10 @@ test('finds a package that only a guest has, and limits a rejection to one machi
   await text('reject', 'bash', '5.2.37-3', '--machine', 'pve3', '--unlisted');
   await program.runs(['run', '--service']);
   assert.deepEqual([installed('nginx', 'ct 110 (web)'), installed('bash')], ['1.26.3-1', '5.2.37-3']);
-  assert.equal(await text('reject', '--lift', '--machine', '110'), 'Lifted 1 rejection: nginx 1.26.3-3 on 110.');
+  assert.equal(
+    await text('reject', '--lift', '--machine', '110'),
+    'Lifted 1 rejection: nginx 1.26.3-3 on 110. The next run can install that. Until then, status may still show its old advice.',
+  );
 });
 
 test('refuses bad input and stores nothing', async () => {
