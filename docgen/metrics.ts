@@ -138,7 +138,7 @@ The four alerts whose names end in \`Pending\` also wait until a day after the s
 A schedule is stale one day after the first start that follows its last success. A run that overruns has until a day after its second window opens.
 
 A finished run is a success of its schedule, even with nothing to do, and a successful run of everything that belongs to no named schedule counts for all schedules. So that no machine stays unpatched without an alert, a run is no success if it
-skipped a machine for a fault, lost a target or an approved security update, or if an \`update\` command declined or was not run. A stopped guest, a hold, an unsupported system and your own settings do not prevent a success.
+skipped a machine for a fault, lost a target or an approved security update, or if an \`update\` command declined or was not run. A stopped guest, a hold on a single machine, an unsupported system and your own settings do not prevent a success.
 A run with targets, without the nodes or with \`upgrade: none\` is no success of the whole cluster.
 `;
 }
