@@ -7,8 +7,13 @@ import type { Fault } from '../../model/records/turn-facts.ts';
 const maxAttemptAgeMs = 12 * 3_600_000;
 
 const unchecked: Omit<Fault, 'sinceMs'> = {
-  cause: 'a repository failed at its last refresh, and could not be checked again',
-  advice: [{ text: 'once the machine runs and answers', command: 'proxroll updates --refresh' }],
+  cause: 'a repository failed when it was last checked, and may work again by now',
+  advice: [
+    {
+      text: 'proxroll cannot check it while the machine is off or has another problem, so see to that first. Then, to check it',
+      command: 'proxroll updates --refresh',
+    },
+  ],
 };
 
 export function markUncheckedRepositories(record: MachineRecord, { rows }: Inventory, nowMs: number): MachineRecord {

@@ -6,8 +6,11 @@ import { isSkippedAsUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { formatCauseWithoutAdvice } from '../../model/run/cause.ts';
 import type { Finding } from '../../model/run/finding.ts';
+import { describeObstacle } from '../../model/run/node-limit.ts';
 import { groupStatements, type MachineStatement } from './problems.ts';
 import { omitDestructiveAlternatives, buildParagraph } from './sentences.ts';
+
+const recheckNote = 'the run checks that again when it starts';
 
 /** @param limits - The findings about the work on nodes that the timer skips. */
 export function describeObstacles({ nodePlans, skippedMachines }: Plan, limits: readonly Finding[], when: string): readonly Paragraph[] {
@@ -25,10 +28,15 @@ export function describeObstacles({ nodePlans, skippedMachines }: Plan, limits: 
     });
   return [
     ...limits.map((limit) => {
-      const { subject, headline, advice } = limit;
+      const { subject, advice } = limit;
       const condition = nodePlans.some(({ node }) => isLimited(node, limit)) ? `cannot be rebooted on ${when}` : predicate;
       return omitDestructiveAlternatives(
-        buildParagraph('important', `${subject === 'cluster' ? 'The nodes' : subject} ${condition}`, [headline], advice),
+        buildParagraph(
+          'important',
+          `${subject === 'cluster' ? 'The nodes' : subject} ${condition}`,
+          [describeObstacle(limit), recheckNote],
+          advice,
+        ),
       );
     }),
     ...groupStatements(skips),

@@ -18,7 +18,7 @@ import type { RunConfig } from '../../../../config/run-config.ts';
 
 /** This is less than a week, so that it is over when a weekly schedule starts again. */
 export const drainRetryDelayMs = 6.5 * 24 * 60 * 60_000;
-const delayReason = 'to spare the other guests, the timer tries again at most once a week';
+const delayReason = 'another attempt would interrupt the other guests, so the timer makes one at most weekly';
 const lateStopReason = 'it might obey another request too late and stay off, so the timer makes one at most weekly';
 
 /** An attempt in a retry belongs to an earlier start, so it does not cost the next one. */

@@ -33,7 +33,7 @@ const failed: FailedDrain = {
   guests: [{ vmid: 101, method: 'live-migration' }],
 };
 const delayMs = 561_600_000;
-const delayReason = 'to spare the other guests, the timer tries again at most once a week';
+const delayReason = 'another attempt would interrupt the other guests, so the timer makes one at most weekly';
 
 function buildCluster(...guests: readonly GuestFacts[]): ClusterState {
   return clusterState({ guests, ha: knownValue(ha([service('vm:102', 'pve1'), service('ct:104', 'pve1')])) });
