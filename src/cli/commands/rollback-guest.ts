@@ -3,7 +3,7 @@ import type { CliSession } from '../session.ts';
 import type { CliActions } from '../interfaces.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { presentSingleNodePlan } from '../output/single-node-plan.ts';
-import { formatUtcMinute } from '../../model/text/format.ts';
+import { formatZonedDateTime } from '../../model/time/time-zone.ts';
 import { computePlanDigest } from '../../model/plan/plan-digest.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import type { GuestRollbackRequest } from '../../model/run/guest-rollback.ts';
@@ -33,7 +33,7 @@ export async function rollBackGuest(
   if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   const { rollback, plan } = planned;
   const isFinal = plan.machines?.some(({ steps }) => steps.some(({ save }) => save !== undefined && !isCompleteSave(save))) === true;
-  const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatUtcMinute(rollback.snapshotAtMs)}`;
+  const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;
   if (!yes && !(await session.confirm(`Roll back ${rollback.title}, and ${loss}?`))) {
     session.printNotice('Nothing was started.');
     return;

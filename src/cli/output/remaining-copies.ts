@@ -7,7 +7,8 @@ import type { CliSession } from '../session.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
-import { formatUtcMinute, pluralize } from '../../model/text/format.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { formatZonedDateTime } from '../../model/time/time-zone.ts';
 import { formatTitledBlock, wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
@@ -43,13 +44,13 @@ function listSnapshotRemovals(record: MachineRecord): readonly RichText[] {
 
 function describeSavedState(retention: CopyRetention | undefined): string {
   return retention?.reason === 'saved-state'
-    ? `, with the data that a rollback has discarded (kept until ${formatUtcMinute(retention.untilMs)})`
+    ? `, with the data that a rollback has discarded (kept until ${formatZonedDateTime(retention.untilMs)})`
     : '';
 }
 
 function describeKeptSnapshot(record: MachineRecord, name: string): string {
   const untilMs = listKeptSnapshots(record).find((copy) => copy.name === name)?.retention?.untilMs;
-  return untilMs === undefined ? '' : `, for taking its update back (kept until ${formatUtcMinute(untilMs)})`;
+  return untilMs === undefined ? '' : `, for taking its update back (kept until ${formatZonedDateTime(untilMs)})`;
 }
 
 function describeOnlyCopyRisk(record: MachineRecord): string {

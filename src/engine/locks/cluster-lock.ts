@@ -26,6 +26,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { findForeignDrainLock } from '../../model/run/orphaned-drain.ts';
 import { createWaitContext, waitForDuration, waitUntil, type PollResult } from '../waiting/wait.ts';
 import { repeatInBackground } from '../waiting/background.ts';
+import { formatZonedDateTime } from '../../model/time/time-zone.ts';
 
 export interface ClusterLock {
   /**
@@ -215,5 +216,5 @@ function createLockHandle(localShell: HostShell, run: string): ClusterLock {
 
 export function formatLockHolder(holder: ClusterLockHolder): string {
   const purpose = holder.manualNode === undefined ? '' : ` (manual maintenance of ${holder.manualNode})`;
-  return `run ${holder.run} on ${holder.node}${purpose}, since ${new Date(holder.sinceMs).toISOString().replace('T', ' ').slice(0, 16)} UTC`;
+  return `run ${holder.run} on ${holder.node}${purpose}, since ${formatZonedDateTime(holder.sinceMs)}`;
 }

@@ -2,7 +2,8 @@
 import { omitUndefined } from '../omit-undefined.ts';
 import { listUnpassedTurns, problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
 import { formatAdviceLine, toAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
-import { formatUtcMinute, pluralize } from '../text/format.ts';
+import { pluralize } from '../text/format.ts';
+import { formatZonedDateTime } from '../time/time-zone.ts';
 import { describeCopy, isSavedState, type GuestCopy } from './guest-copy.ts';
 import { listHeldCopies } from './held-copies.ts';
 import type { Fault, TurnBrief, UnverifiedTurn } from './turn-facts.ts';
@@ -40,8 +41,8 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
   /** True if the machine is not known to work, because of this problem or another. */
   readonly isUnverified?: true;
-  /** True while a copy holds what the rollback has discarded. */
-  readonly isSaved?: true;
+  /** Set while a copy holds what the rollback has discarded. */
+  readonly savedUntilMs?: number;
   /** True if that copy is a backup which lacks some volumes or paths. */
   readonly isSavePartial?: true;
   /** The copy from before the problem. Without `snapshot`, it is a backup. */
@@ -154,7 +155,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       code: fault.code,
       state: findState(record, fault),
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
-      isSaved: saved && true,
+      savedUntilMs: saved?.retention?.untilMs,
       isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
       wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: snapshot?.name }) },
     } as const),
@@ -174,7 +175,7 @@ function listCopyAdvice(copy: GuestCopy, record: MachineRecord): readonly Advice
   const snapshot = listRollbackSnapshots(record).find((one) => one === copy)?.name;
   if (snapshot === undefined || record.guest === undefined) return [{ text }];
   const command = formatGuestRollbackCommand({ guest: `${record.guest.vmid}`, snapshot });
-  return toAdviceSteps(rich`${text}; to roll back and discard everything written since ${formatUtcMinute(copy.atMs)}: ${command}`);
+  return toAdviceSteps(rich`${text}; to roll back and discard everything written since ${formatZonedDateTime(copy.atMs)}: ${command}`);
 }
 
 /** An upgrade that fails and leaves damage opens two problems with the same text. A reader needs only the first. */

@@ -4,7 +4,7 @@ import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { PackageChange } from '../packages/package-set.ts';
 import { posixQuote } from '../text/posix-quote.ts';
 import { type RichText, cmd } from '../text/rich-text.ts';
-import { formatUtcMinute } from '../text/format.ts';
+import { formatZonedDateTime } from '../time/time-zone.ts';
 import type { Finding } from './finding.ts';
 
 export interface GuestRollbackRequest {
@@ -40,7 +40,7 @@ export function toGuestRollbackRequest({ guest, snapshot }: GuestRollback): Gues
 }
 
 export function formatGuestRollbackTarget({ snapshotAtMs }: GuestRollback): string {
-  return `its snapshot from ${formatUtcMinute(snapshotAtMs)}`;
+  return `its snapshot from ${formatZonedDateTime(snapshotAtMs)}`;
 }
 
 export function createRollbackFinding(subject: string, headline: string, evidence: string, advice: RichText): Finding {

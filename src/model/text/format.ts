@@ -62,8 +62,3 @@ export function formatBytes(bytes: number): string {
 function roundForDisplay(amount: number): number {
   return amount < 9.95 ? Math.round(amount * 10) / 10 : Math.round(amount);
 }
-
-/** Formats a time for a stored text, whose reader's time zone is unknown. */
-export function formatUtcMinute(atMs: number): string {
-  return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
-}

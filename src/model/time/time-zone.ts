@@ -85,3 +85,11 @@ export function formatWeekdayDateTime(ms: number): string {
   const date = toLocalDate(ms);
   return `${date.toUTCString().slice(0, 3)} ${date.toJSON()?.slice(0, 16).replace('T', ' ')}`;
 }
+
+/** Formats a timestamp as `2026-04-01 03:00 UTC+2`. It names its offset, because the text may be stored and read in another zone. */
+export function formatZonedDateTime(ms: number): string {
+  const offset = Math.round(getLocalOffsetMs(ms) / minuteMs);
+  const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
+  const suffix = offset === 0 ? '' : `${offset < 0 ? '-' : '+'}${hours}${minutes === 0 ? '' : `:${String(minutes).padStart(2, '0')}`}`;
+  return `${toLocalDate(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC${suffix}`;
+}

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { getMaintenanceWindowStatus, parseMaintenanceWindow } from '../../../src/model/maintenance-windows/maintenance-window.ts';
 import { parseDateTime } from '../../../src/model/time/point-in-time.ts';
 import { findNextStartMs } from '../../../src/model/schedules/schedule-times.ts';
-import { createWallClock } from '../../../src/model/time/time-zone.ts';
+import { createWallClock, formatZonedDateTime } from '../../../src/model/time/time-zone.ts';
 import { parsePosixRule, parseZoneFile } from '../../../src/model/time/zone-file.ts';
 import { formatWeekdayDateTime } from '../../../src/report/terminal/time-format.ts';
 
@@ -38,6 +38,16 @@ test('starts, windows and printed times follow rules that Node.js does not have'
   assert.deepEqual(getMaintenanceWindowStatus(windows, startMs, 'local'), { kind: 'open', leftMinutes: 240 });
   assert.equal(formatWeekdayDateTime(startMs), 'Sun 2027-01-03 04:00');
   assert.deepEqual(parseDateTime('2027-01-03 04:00'), { ms: startMs });
+});
+
+test('a stored time is local, and names its offset', (t) => {
+  const before = process.env['TZ'];
+  t.after(() => (before === undefined ? delete process.env['TZ'] : (process.env['TZ'] = before)));
+  const texts = ['UTC', 'Europe/Berlin', 'America/St_Johns'].map((zone) => {
+    process.env['TZ'] = zone;
+    return formatZonedDateTime(Date.parse('2026-04-01T01:00Z'));
+  });
+  assert.deepEqual(texts, ['2026-04-01 01:00 UTC', '2026-04-01 03:00 UTC+2', '2026-03-31 22:30 UTC-2:30']);
 });
 
 test('rejects a truncated zone file, and never throws for a damaged one', () => {

@@ -6,7 +6,8 @@ import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
 import { judgeTurn } from '../../../engine/outcome/turn-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { formatShortList, formatUtcMinute } from '../../../model/text/format.ts';
+import { formatShortList } from '../../../model/text/format.ts';
+import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { buildRestoreOptions, mountOptionsQuery } from '../clients/container-mounts.ts';
@@ -89,7 +90,7 @@ export async function describeRestore(
   const kept = { code: 'copy.kept', copy: volume } as const;
   return [
     { ...kept, headline: `${subject} was kept`, advice: rich`to restore it as a new guest, run on ${node}: ${restore}` },
-    { ...kept, headline: `that backup holds nothing that was written after ${formatUtcMinute(found.atMs)}` },
+    { ...kept, headline: `that backup holds nothing that was written after ${formatZonedDateTime(found.atMs)}` },
     { ...kept, headline: `that copy has the same network address, so never run both at once${lacks}` },
     {
       ...kept,

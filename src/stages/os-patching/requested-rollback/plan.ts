@@ -14,7 +14,8 @@ import { getGuestUid } from '../../../model/guests/guest.ts';
 import { toSelectableGuest } from '../../../model/guest-selectors/selector.ts';
 import { listRollbackSteps } from '../rollback/rollback-steps.ts';
 import { updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
-import { formatUtcMinute, formatDuration } from '../../../model/text/format.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
 import { getGuestSettings } from '../../../config/machine-settings.ts';
 import { describeRollbackSave } from '../../../model/plan/rollback-save.ts';
@@ -48,7 +49,7 @@ export async function planRequestedRollback(
     ...updates.map(({ name, from, to }) =>
       name === updateCommandName ? 'takes back what its update command has done' : `${name} from ${to} back to ${from}`,
     ),
-    `discards all changes to its disks and settings since ${formatUtcMinute(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
+    `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
     describeRollbackSave(save),
     ...(save.kind === 'backup' ? ['is down for that whole backup, which can take far longer than this plan estimates'] : []),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',

@@ -21,7 +21,7 @@ import type { SkipReason } from '../../../model/plan/plan.ts';
 import { findMachineReservation, toReservedSkip } from '../../../gates/run-control/reservations.ts';
 import { cmd, rich, type RichText, joinText } from '../../../model/text/rich-text.ts';
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
-import { formatUtcMinute } from '../../../model/text/format.ts';
+import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { listHeldCopies } from '../../../model/records/held-copies.ts';
 import { type Cause, formatCause, formatCauseWithoutAdvice } from '../../../model/run/cause.ts';
 import { describeRestore } from '../backup/restore-advice.ts';
@@ -87,7 +87,7 @@ function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }:
 function offerOtherSnapshots({ vmid }: GuestFacts, others: readonly RollbackSnapshot[], held: readonly GuestCopy[]): RichText {
   if (others.length === 0) return rich`to see its updates: ${cmd`proxroll history ${vmid}`}`;
   const offer = ({ name, atMs }: RollbackSnapshot): RichText =>
-    rich`to go back to ${formatUtcMinute(atMs)}${held.some((copy) => copy.name === name) ? ', before its open problem' : ''}: ${formatGuestRollbackCommand({ guest: `${vmid}`, snapshot: name })}`;
+    rich`to go back to ${formatZonedDateTime(atMs)}${held.some((copy) => copy.name === name) ? ', before its open problem' : ''}: ${formatGuestRollbackCommand({ guest: `${vmid}`, snapshot: name })}`;
   return joinText(others.map(offer).reverse(), '; ');
 }
 

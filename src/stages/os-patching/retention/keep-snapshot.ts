@@ -8,7 +8,7 @@ import { findSnapshotKeeping } from '../../../model/plan/protection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { isSameCopy, type CopyRetention, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { getKeptUntilMs } from '../../../model/records/timed-copies.ts';
-import { formatUtcMinute } from '../../../model/text/format.ts';
+import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import { CopyTracker } from './copy-tracker.ts';
 import { deleteTimedCopies } from './expire-copies.ts';
@@ -36,6 +36,6 @@ export async function keepSnapshot(copy: KeptSnapshot, step: MachineStep, contex
 export function probeKeptSnapshot(copy: KeptSnapshot, { node }: MachineStep, context: RunContext): StepProbeResult {
   const checks = (context.state().copyChecks ?? []).filter((check) => check.subject === node && isSameCopy(check.copy, copy));
   return checks.some((check) => check.copy.retention !== undefined)
-    ? { yes: true, detail: `postponed until ${formatUtcMinute(copy.retention.untilMs)}, so that the update can be taken back` }
+    ? { yes: true, detail: `postponed until ${formatZonedDateTime(copy.retention.untilMs)}, so that the update can be taken back` }
     : { yes: false, evidence: 'the snapshot has not been given its date yet', again: true };
 }

@@ -8,7 +8,8 @@ import {
   type RollbackDecision,
   type RollbackRefusal,
 } from '../../../gates/rollback/automatic-guest-rollback.ts';
-import { formatDuration, formatUtcMinute } from '../../../model/text/format.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { formatRevertCommand } from '../../../model/run/temporary-change.ts';
@@ -240,7 +241,7 @@ function getTimedSnapshotName(context: RunContext): string {
 
 function formatSnapshotTime(step: MachineStep, name: string, context: RunContext): string {
   const atMs = name === getTimedSnapshotName(context) ? getSnapshotTimeMs(step, context) : undefined;
-  return atMs === undefined ? '' : ` ${formatUtcMinute(atMs)}`;
+  return atMs === undefined ? '' : ` ${formatZonedDateTime(atMs)}`;
 }
 
 function describeProtectedServer(step: MachineStep, context: RunContext): string | undefined {

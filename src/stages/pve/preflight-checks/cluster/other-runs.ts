@@ -4,6 +4,7 @@ import { buildReadFailureFinding, type PreflightCheck } from '../check-context.t
 import { findForeignDrainLock, formatOrphanedDrainAdvice } from '../../../../model/run/orphaned-drain.ts';
 import { posixQuoteAll } from '../../../../model/text/posix-quote.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
+import { formatZonedDateTime } from '../../../../model/time/time-zone.ts';
 
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, config, scope, ownedByRun }) => {
@@ -25,7 +26,7 @@ export const checkClusterLock: PreflightCheck = ({ cluster, config, scope, owned
     manualNode === undefined
       ? `another run is in progress on ${node}`
       : `${manualNode} is in manual maintenance, begun with proxroll drain on ${node}`;
-  const evidence = `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`;
+  const evidence = `run ${run} has held the cluster lock since ${formatZonedDateTime(sinceMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`;
   const blocker = { severity: 'blocker', subject: 'cluster', headline, evidence } as const;
   if (node === cluster.ownNode) {
     const drain = findForeignDrainLock(lock.value, ownedByRun.run);
