@@ -8,6 +8,8 @@ import { buildEmail } from '../../src/notifications/email.ts';
 import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
+import { describeObstacles } from '../../src/notifications/plain/obstacles.ts';
+import { toNodeLimitFinding } from '../../src/model/run/node-limit.ts';
 import { began, toRunState } from '../report/run-fixtures.ts';
 import { Repositories } from '../year/repositories.ts';
 import { toAdviceSteps } from '../../src/model/text/advice-steps.ts';
@@ -101,7 +103,7 @@ test('a bad night begins with what is down, and fits into a push of 60 words and
     assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
     assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);
   }
-  assert.match(mail, /kept for a week after the rollback\. If you miss any, see:\n {4}proxroll updates 104/);
+  assert.match(mail, /kept until 03:\d\d on 9 Mar\. If you miss any, see:\n {4}proxroll updates 104/);
   assert.match(mail, /\n2 guests were patched\.\n\nproxroll wrote this/);
   assert.deepEqual(listPriorities(message), [5, 8, false, undefined]);
 });
@@ -132,6 +134,8 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   const site = await passNight({ 104: buildDoomedContainer('wiki') }, 'guests.patch: { wiki: { snapshot: true } }');
   const result = readLastMessage(site);
   assert.match(result.push, /^wiki was rolled back and works \(/);
+  assert.match(result.mail, /That update is a security fix, which later runs leave out for now\. .* a weekly reminder/);
+  assert.doesNotMatch(result.mail, /needs nothing from you/);
   assert.deepEqual([result.message.severity, ...listPriorities(result.message)], ['error', 2, 2, true, 4096]);
   await site.program.clock.pass(7 * 86_400_000);
   await site.program.calls(['updates', '--refresh']);
@@ -188,6 +192,23 @@ test('advice that stops a guest also says how to start it again', () => {
 test('the subject of a skipped reboot names the obstacle', () => {
   const skips = ['pve1', 'pve2'].map((machine) => ({ machine, summary: '', steps: [], facts: { rebootObstacle: 'ct 101 is locked' } }));
   assert.match(readResult({}, ...skips).mail, /^pve1 and pve2 were not rebooted, because ct 101 is locked /);
+});
+
+test('a skipped reboot says what becomes of the node, and keeps the clauses of its evidence apart', () => {
+  const facts = { rebootObstacle: 'vm 140 failed to shut down', evidence: 'got timeout; the timer tries again next week' };
+  assert.match(
+    readResult({}, { machine: 'pve1', summary: '', steps: [], facts }).mail,
+    /\nGot timeout\. The timer tries again next week\. The node stays up, but some of its updates take effect only after a reboot\./,
+  );
+});
+
+test('the notice of a skipped node quotes the error, and says that a repair still counts', () => {
+  const limit = { nodes: ['pve1'], skips: 'node', headline: 'its lists are stale', evidence: '401 Unauthorized', advice: '' } as const;
+  const plain = describeObstacles({ takenAtMs: 0, nodePlans: [], skippedMachines: [] }, [toNodeLimitFinding(limit)], 'Sun 04:00');
+  assert.match(
+    readLastMessage({ messages: [{ ...emptyResult, plain }] }).mail,
+    /its lists are stale \(401 Unauthorized\)\. The run checks that again when it starts\./,
+  );
 });
 
 test('the owner is no longer asked to wait once a problem has lasted', () => {

@@ -1,5 +1,6 @@
 /** Extracts the facts from which a turn's problem is worded in short. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import type { MachineStepName } from '../../model/plan/machine-steps.ts';
 import type { TurnBrief } from '../../model/records/turn-facts.ts';
 import type { Cause, CauseCode } from '../../model/run/cause.ts';
@@ -56,5 +57,6 @@ function findRollback(title: string, state: RunState): TurnBrief['rollback'] {
   const fromMs = snapshot?.firstAtMs ?? snapshot?.startedAtMs ?? state.guestRollback?.snapshotAtMs;
   const toMs = findStep('roll-back')?.startedAtMs;
   if (fromMs === undefined || toMs === undefined) return undefined;
-  return { fromMs, toMs, updateCount: plan === undefined ? 0 : listSuspectedUpdates(plan, state).length };
+  const updates = plan === undefined ? [] : listSuspectedUpdates(plan, state);
+  return { fromMs, toMs, updateCount: updates.length, ...omitUndefined({ hasSecurityFix: updates.some(isSecurityUpdate) || undefined }) };
 }

@@ -23,8 +23,10 @@ const turnBriefSchema = z.object({
   isUpdateCleared: z.literal(true).optional(),
   /** True if nothing has failed, but a person has taken the update back. */
   isTakenBack: z.literal(true).optional(),
-  /** The period whose writes a rollback has discarded, and how many updates it has taken back. */
-  rollback: z.object({ fromMs: z.number(), toMs: z.number(), updateCount: z.number() }).optional(),
+  /** The period whose writes a rollback has discarded, and the updates that it has taken back. */
+  rollback: z
+    .object({ fromMs: z.number(), toMs: z.number(), updateCount: z.number(), hasSecurityFix: z.literal(true).optional() })
+    .optional(),
 });
 export type TurnBrief = Readonly<z.infer<typeof turnBriefSchema>>;
 

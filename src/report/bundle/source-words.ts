@@ -293,39 +293,39 @@ reinstalls reject rejected rejected-version rejecting rejection rejectionlisterr
 rejoin.kernel-error rejoined release release-applications release-boot release-ceph release-host release-interfaces
 release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version
 release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remark
-remember remember-guest reminders remote removable removals remove remove-job remove_job removed removed-packages removes removing
-remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable
-repaired repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs
-replaces replacing replica replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid
-repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt
-request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested
-requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles resend
-reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves
-resource resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
-restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld
-restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore restored restores
-restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retrieve retry
-retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returned-late
-returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl
-rlength rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed
-rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates
-rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby
-rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running
-running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror
-runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed
-sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan
-schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped
-scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret secret-store secrets section
-secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux
-send sendmessage sends sent separate separately series serve served server serverauth servers serves servfail service
-service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
-setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
-shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user
-showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down
-sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent
-similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work
-skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed
-smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
+remember remember-guest reminder reminders remote removable removals remove remove-job remove_job removed removed-packages removes
+removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg
+repairable repaired repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced
+replaced-programs replaces replacing replica replica-migration replicas replicate replicated replication replication.cfg replies
+repo_uri repoid repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository
+req reqopt request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop
+requested requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles
+resend reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel
+resolves resource resource-affinity resources resources.cfg respected respond responding responds response rest restart
+restart-ceph restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due
+restart.withheld restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore
+restored restores restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried
+retries retrieve retry retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests
+returned returned-late returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr
+ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest
+rollback.failed rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated
+rotates rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart
+ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed
+running running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs
+runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision
+same same-run sandboxed sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw
+say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape
+scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret
+secret-store secrets section secure security security-fix security-fixes security-updates sed see seems seen sees select selected
+selects self-signed selinux send sendmessage sends sent separate separately series serve served server serverauth servers serves
+servfail service service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot
+set-up set_serial setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224
+sha256 sha256sum shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys
+show-user showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting
+shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced
+silences silent similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped
+skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep
+smart-passed smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
 snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount
 software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source source_monotonic_timestamp
 sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest special specify spent spice split
@@ -465,21 +465,21 @@ requested requiresApproval reservations reservedBy resolvedName restartAdvice re
 restartRisks restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
 riskFacts role rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows ruleId rules run runAtMs runOutcome
 running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled save
-scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors
-sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings settled
-severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy
-silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig
-skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source
-sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder
-startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps stopped stoppedVmid
-stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests subState subject
-subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target
-targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs timer times
-timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals
-tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended uncheckedReason unclassified
-unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units
-unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems
-unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages
+savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections selector
+selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings
+settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid
+silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
+skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshot snapshotAtMs snapshotName snapshotPath
+snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start
+startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps
+stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests
+subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
+takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs
+timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes
+totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended
+uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified
+unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets
+unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages
 unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS
 upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage
 use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid

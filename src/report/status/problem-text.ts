@@ -26,6 +26,7 @@ export interface ProblemText {
 }
 
 const maxEvidenceLength = 160;
+const maxEvidenceClauses = 2;
 const lastingMs = 3 * 86_400_000;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
@@ -110,7 +111,11 @@ export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
 /** A record of an earlier release has only the summary. */
 function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
-  if (problem.kind === 'unpatched' && problem.facts?.rebootObstacle !== undefined) return quote(evidence ?? '');
+  if (problem.kind === 'unpatched' && problem.facts?.rebootObstacle !== undefined)
+    return [
+      ...(evidence?.split('; ', maxEvidenceClauses).map(quote) ?? []),
+      'the node stays up, but some of its updates take effect only after a reboot',
+    ].join('; ');
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
@@ -135,10 +140,10 @@ function describeMissingFix({ facts: { missingFix } = {} }: MachineProblem, nowM
 }
 
 function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: MachineProblem, nowMs: number): string | undefined {
-  const { code, rollback, isSaved, isSavePartial, setback } = facts;
+  const { code, rollback, savedUntilMs, isSavePartial, setback } = facts;
   const saved = isSavePartial === true ? 'only partly saved' : 'set aside';
   if (rollback !== undefined)
-    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${isSaved === true ? saved : 'lost'}`;
+    return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${savedUntilMs === undefined ? 'lost' : saved}`;
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
   const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
@@ -148,15 +153,14 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   const { machine, vmid, kind, steps, facts = {} } = problem;
   const showAll = `proxroll updates ${vmid ?? posixQuote(machine)}`;
   if (worksAfterRollback(problem) && facts.setback === undefined) {
+    const keptUntil = facts.savedUntilMs === undefined ? undefined : formatPastTime(facts.savedUntilMs, nowMs);
     const retrieval =
-      facts.isSaved === true
-        ? [{ text: 'data written in that time is kept for a week after the rollback. If you miss any, see', command: showAll }]
-        : [];
+      keptUntil === undefined
+        ? []
+        : [{ text: `data written in that time is kept until ${keptUntil}. If you miss any, see`, command: showAll }];
     const details = retrieval.length > 0 ? retrieval : [{ text: 'for the details, run', command: showAll }];
     if ((facts.rollback?.updateCount ?? 0) < 2)
-      return facts.missingFix === undefined
-        ? [{ text: 'later runs leave that update out for now, so it needs nothing from you' }, ...details]
-        : retrieval;
+      return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
     const text =
       'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval];
@@ -170,6 +174,13 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
   return first;
+}
+
+/** A run's result is written before the refresh that finds the missing fix. */
+function describeLeftOutUpdate({ rollback }: ProblemFacts): string {
+  return rollback?.hasSecurityFix === true
+    ? 'that update is a security fix, which later runs leave out for now. You need not act, but you get a weekly reminder until they have installed it or a newer version'
+    : 'later runs leave that update out for now, so it needs nothing from you';
 }
 
 /** Advice to wait and see is stored on a problem's first night, and is wrong once it has lasted. */
