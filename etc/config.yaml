@@ -482,7 +482,7 @@
 #   (whole number, 1 to 20)
 #  guest: 2
 
-#   Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated.
+#   Attempts for `apt-get dist-upgrade` while dpkg is locked; any other failure is not retried automatically.
 #   (whole number, 1 to 20)
 #  upgrade: 3
 

@@ -115,7 +115,7 @@ export const attemptsSchema = z
       2,
       'Attempts to migrate a guest off its node (with a different target each time, if possible), and to live-migrate it back',
     ),
-    upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
+    upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; any other failure is not retried automatically'),
     reboot: attemptsKey(3, 'Attempts for the reboot command, if the node did not reboot'),
     other: attemptsKey(3, 'Number of attempts for all other steps, which are safe to repeat'),
   })

@@ -74,7 +74,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
     means:
       '`apt-get dist-upgrade` failed on a node. Do not reboot that node or patch any other node until dpkg is repaired. The node stays evacuated and in maintenance mode.',
     fix: rich`Fix the error that the log shows, and run ${cmd`dpkg --configure -a`}; ${cmd`apt-get -f install`} on that node. When \`dpkg --audit\` prints nothing, resume the run.`,
-    more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll repairs dpkg itself (`repair_dpkg`), and installs the rest when you resume.",
+    more: "The log is in `journalctl -u 'proxroll-upgrade-*'` on that node, and in `/var/lib/proxroll/runs/RUN/upgrade-NODE.log` on proxroll's node. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll repairs dpkg itself (`repair_dpkg`), and installs the rest when you resume.",
   },
   'upgrade.deadline': {
     means:
