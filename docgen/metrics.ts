@@ -126,7 +126,7 @@ ${rows.join('\n')}
 | \`ProxrollRebootPending\` | a node's reboot has been due for 7 days |
 | \`ProxrollRebootUnplanned\` | a machine has needed a restart for a day, and no coming run will do it |
 | \`ProxrollSecurityPending\`, \`ProxrollMachineSecurityPending\` | security updates have been waiting for 7 days, on a node or on another machine |
-| \`ProxrollFixOverdue\` | proxroll reports a security fix as overdue, and no alert for waiting or unknown updates or for ended support names the machine |
+| \`ProxrollFixOverdue\` | a security fix is [overdue](notifications.md#when-a-security-fix-is-missing). It stays silent if one of the two alerts above, \`ProxrollUpdatesUnknown\` or \`ProxrollOutOfSupport\` covers the machine |
 | \`ProxrollFixHeldBack\` | a package hold, a rejection, a pin or a setting has kept a security fix out of use for 30 days |
 | \`ProxrollUpdateCommandPending\` | an [\`update\` command](applications.md#write-your-own-command) declined, failed or was not run 8 days ago, and has not succeeded since |
 | \`ProxrollOutOfSupport\` | a machine's release gets no more security updates |
