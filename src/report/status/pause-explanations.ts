@@ -127,7 +127,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'reboot.old-kernel': {
     means: 'The node booted a different kernel than expected.',
     fix: rich`Check whether a kernel is pinned or an EFI partition was not updated: ${cmd`proxmox-boot-tool kernel list`}, ${cmd`proxmox-boot-tool status`}. Then either fix the cause and reboot the node, or keep the running kernel by pinning it: ${cmd`proxmox-boot-tool kernel pin VERSION && proxmox-boot-tool refresh`}.`,
-    more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, run `proxroll cancel`. To use the new one, select it in the boot menu of the node and resume.',
+    more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, and the new one off all nodes, run `proxroll rollback NODE`. To use the new one, select it in the boot menu of the node and resume.',
   },
   'node.drained': {
     means:

@@ -154,5 +154,5 @@ function buildUnverifiedKernelPause(change: KernelTrialChange, running: string):
 }
 
 function formatFailedBootAdvice(node: string, kernel: string, running: string): RichText {
-  return rich`check the console and ${cmd`journalctl -b -1`} on ${node}; either keep ${running} as the default with ${cmd`proxroll cancel`}, or select ${kernel} in the boot menu, then: ${cmd`proxroll resume`}`;
+  return rich`check the console and ${cmd`journalctl -b -1`} on ${node}; either keep ${running} as the default with ${cmd`proxroll rollback ${node}`}, or select ${kernel} in the boot menu, then: ${cmd`proxroll resume`}`;
 }
