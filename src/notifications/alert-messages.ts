@@ -57,7 +57,7 @@ export function buildAlertNotifications(
     ];
   };
   return [
-    ...build('resolved', ended, describeResolution(ended), (label) => `no longer open: ${label}`),
+    ...build('resolved', ended, describeResolution(ended, atMs), (label) => `no longer open: ${label}`),
     ...build(
       'no longer watched',
       unwatched,

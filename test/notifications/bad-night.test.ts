@@ -10,6 +10,8 @@ import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
 import { describeObstacles } from '../../src/notifications/plain/obstacles.ts';
 import { toNodeLimitFinding } from '../../src/model/run/node-limit.ts';
+import { describeResolution } from '../../src/notifications/plain/problems.ts';
+import type { Alert } from '../../src/notifications/news-and-reminders.ts';
 import { began, toRunState } from '../report/run-fixtures.ts';
 import { Repositories } from '../year/repositories.ts';
 import { toAdviceSteps } from '../../src/model/text/advice-steps.ts';
@@ -38,6 +40,16 @@ const emptyResult: NotificationMessage = {
   outcome: '',
   text: '',
   facts: [],
+};
+
+const skipAlert: Alert = {
+  source: 'machine',
+  key: '',
+  subject: '',
+  label: 'not patched',
+  detail: '',
+  sinceMs: 0,
+  alarm: { kind: 'problems', severity: 'warning' },
 };
 
 function buildPush(kind: 'ntfy' | 'gotify' | 'telegram' | 'discord', message: NotificationMessage): Record<string, string> {
@@ -198,7 +210,7 @@ test('a skipped reboot says what becomes of the node, and keeps the clauses of i
   const facts = { rebootObstacle: 'vm 140 failed to shut down', evidence: 'got timeout; the timer tries again next week' };
   assert.match(
     readResult({}, { machine: 'pve1', summary: '', steps: [], facts }).mail,
-    /\nGot timeout\. The timer tries again next week\. The node stays up, but some of its updates take effect only after a reboot\./,
+    /\nGot timeout\. The timer tries again next week\. The node keeps running meanwhile, but some of its updates need that reboot\./,
   );
 });
 
@@ -209,6 +221,24 @@ test('the notice of a skipped node quotes the error, and says that a repair stil
     readLastMessage({ messages: [{ ...emptyResult, plain }] }).mail,
     /its lists are stale \(401 Unauthorized\)\. The run checks that again when it starts\./,
   );
+});
+
+test('the end of one problem explains the one that remains', () => {
+  const problem = {
+    machine: 'nas',
+    kind: 'repository',
+    summary: 'its key has expired',
+    steps: [{ text: 'renew it' }],
+    sinceMs: 0,
+  } as const;
+  const ended = [{ subject: 'pi' }, { subject: 'nas', remaining: 'broken repository', remainingProblem: problem }].map((alert): Alert => ({
+    ...skipAlert,
+    ...alert,
+    key: `${alert.subject}/unpatched`,
+  }));
+  const { mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeResolution(ended, 0) }] });
+  assert.match(mail, /^pi is no longer being skipped, but an earlier problem is still open /);
+  assert.match(mail, /Still open from before: nas has a broken package repository\. Its key has expired\. Renew it\./);
 });
 
 test('the owner is no longer asked to wait once a problem has lasted', () => {

@@ -250,7 +250,10 @@ test('starts a mail subject with the outcome, names the cluster, and keeps HTML 
   // Nothing is loaded from elsewhere, and nothing runs.
   assert.doesNotMatch(letter.html, /<script|<img|<link|url\(|href=/);
   const toWords = (text: string): string => text.replaceAll(/<[^>]*>/g, ' ').replaceAll(/[\s;,]+/g, ' ');
-  assert.match(letter.text, /Look at the console of pve2, then:\n {4}proxroll resume\n[^]*still in place\.[^]* {4}proxroll changes\n/);
+  assert.match(
+    letter.text,
+    /Look at the console of pve2, then:\n {4}proxroll resume\n[^]*still in place until the run goes on\.[^]* {4}proxroll changes\n/,
+  );
   for (const line of letter.text.split('\n').filter((one) => !one.startsWith('odd')))
     assert.ok(toWords(letter.html).includes(toWords(line)), line);
 });

@@ -66,6 +66,21 @@ test('says that saved changes were set aside, and keeps the name of a program', 
   assert.match(describeProblem({ ...base, facts: { ...facts, isSavePartial: true } }, 0).details.join(), /only partly saved/);
 });
 
+test('advises a repair first once going back would cost days of data', () => {
+  const advise = (snapshot: string | undefined, day: number): string | undefined => {
+    const wayBack = { atMs: at(11, 180), ...(snapshot === undefined ? {} : { snapshot }) };
+    return describeProblem({ ...base, kind: 'damage', facts: { code: 'rejoin.deadline', wayBack } }, at(day, 600)).advice[0]?.text;
+  };
+  assert.deepEqual(
+    [advise(undefined, 11), advise(undefined, 20), advise('before', 20)],
+    [
+      'For the commands that restore its backup from 03:00, run',
+      'Try to repair it first, because its backup from 03:00 on 11 Apr lacks everything written since. For all errors and the way back, run',
+      'Try to repair it first. Otherwise, to undo the update and everything else since 03:00 on 11 Apr, run',
+    ],
+  );
+});
+
 test('dates a period on a later day, and both ends across midnight', () => {
   assert.equal(formatPastPeriod(at(11, 180), at(11, 183), at(16, 0)), 'from 03:00 to 03:03 on 11 Apr');
   assert.equal(formatPastPeriod(at(11, 1439), at(12, 2), at(16, 0)), 'from 23:59 on 11 Apr to 00:02 on 12 Apr');

@@ -9,21 +9,30 @@ import { describeStoppedGuests, describeUnlocks, describeWarnings } from './left
 import { capitalize } from '../../model/text/sentences.ts';
 import { buildParagraph } from './sentences.ts';
 import { formatPastTime } from '../../report/status/past-times.ts';
+import { getTemporaryChangeStatus } from '../../report/status/temporary-changes.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
 
+const maxChangeExamples = 2;
+
 /** @param awaitsLateNode - True if the timer continues the run once its node is back. */
 export function describePause(state: RunState, awaitsLateNode = false): readonly Paragraph[] {
-  const count = state.temporaryChanges.filter(isChangeInPlace).length;
-  const changes = `${pluralize(count, 'temporary change is', 'temporary changes are')} still in place`;
   const [cause, stopped] = [describeCause(state, awaitsLateNode), describeStoppedGuests(state)];
   return [
     // A node that is down is the reason why its guests are.
     ...(state.paused?.code === 'reboot.deadline' ? [...cause, ...stopped] : [...stopped, ...cause]),
     ...describeUnlocks(state),
-    ...(count === 0 ? [] : [buildParagraph('important', changes, [], rich`for the list, run: ${cmd`proxroll changes`}`)]),
+    ...describeChangesInPlace(state),
     ...describeWarnings(state).map((paragraph): Paragraph => ({ ...paragraph, level: 'minor' })),
   ];
+}
+
+function describeChangesInPlace(state: RunState): readonly Paragraph[] {
+  const changes = state.temporaryChanges.filter(isChangeInPlace);
+  if (changes.length === 0) return [];
+  const headline = `${pluralize(changes.length, 'temporary change is', 'temporary changes are')} still in place until the run goes on`;
+  const examples = changes.slice(0, maxChangeExamples).map((change) => getTemporaryChangeStatus(change, state).what);
+  return [buildParagraph('important', headline, examples, rich`for the list, run: ${cmd`proxroll changes`}`)];
 }
 
 function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean): readonly Paragraph[] {
@@ -43,7 +52,8 @@ function describeCause({ paused, postponed }: RunState, awaitsLateNode: boolean)
       ),
     ];
   if (code === 'first-node.done') return [buildParagraph(level, headline, [evidence], advice)];
-  if (!awaitsLateNode) return [buildParagraph(level, `${capitalize(headline)}, so patching waits for you`, [evidence], advice)];
+  const details = [evidence, code === 'upgrade.failed' ? 'do not reboot the node before its packages are repaired' : ''];
+  if (!awaitsLateNode) return [buildParagraph(level, `${capitalize(headline)}, so patching waits for you`, details, advice)];
   return [
     buildParagraph(level, capitalize(headline), [evidence], advice),
     buildParagraph('important', 'The timer continues the run once the node is back'),

@@ -186,15 +186,20 @@ export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph
         machine: subject,
         level: 'success',
         predicates: [`${one}, but ${condition}`, `${many}, but ${toPlural(condition)}`],
-        advice: statusAdvice,
+        advice: remainingProblem === undefined ? statusAdvice : [],
       };
     }),
   );
 }
 
-export function describeResolution(ended: readonly Alert[]): readonly Paragraph[] {
+export function describeResolution(ended: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const isSettled = ended.every(({ remaining }) => remaining === undefined);
-  return [...describeEndedAlerts(ended), ...(isSettled ? [buildParagraph('minor', 'You need to do nothing more about this')] : [])];
+  const remaining = ended.flatMap(({ remainingProblem }) => remainingProblem ?? []);
+  return [
+    ...describeEndedAlerts(ended),
+    ...describeEarlierProblems(remaining, nowMs),
+    ...(isSettled ? [buildParagraph('minor', 'You need to do nothing more about this')] : []),
+  ];
 }
 
 export function describeUnwatchedAlerts(alerts: readonly Alert[]): readonly Paragraph[] {

@@ -53,81 +53,82 @@ export const sourceWords: string = `
 /var/lib/docker/volumes/metadata.db /var/lib/dpkg /var/lib/dpkg/info /var/lib/dpkg/status /var/lib/dpkg/updates /var/lib/fail2ban
 /var/lib/fwupd /var/lib/glusterd/vols /var/lib/lastlog /var/lib/lxc/new_vmid/rootfs /var/lib/nfs
 /var/lib/openmediavault/dirtymodules.json /var/lib/packagekit /var/lib/postfix /var/lib/prometheus/node-exporter /var/lib/proxroll
-/var/lib/proxroll-update /var/lib/proxroll/certificates /var/lib/proxroll/runs /var/lib/proxroll/update-trials.json /var/lib/rpm
-/var/lib/sss /var/lib/ucf/hashfile /var/lib/vnstat /var/lib/vz /var/lib/vz/snippets /var/lib/wtmpdb /var/log /var/log/dpkg.log
-/var/log/messages /var/log/pve/tasks/active /var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump
-/var/run/qemu-server /var/spool/cron/crontabs /var/tmp /version /vmlinuz /wait /wal /wiredtigerlog a a-z a-za-z a-za-z0-9 a-zd
-a2enconf a2enmod abandon abandoned able abort aborted about above abrupt absence absent accept accept_quorum_loss acceptable
-accepted accepting accepts access according account accuracysec acquire across act action actions activate activating activation
-active active+clean activeentertimestamp activestate actual actually add added added-hook added-steps added-work addext adding
-addition addr address addresses adds admin administrator admission admit admit-guests admitted adopt adopted adoption advance
-advanced advice advises advisories affect affected affinity after after-context after-cut after-nodes after-service
-after-web-server after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts alarm alert
-alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for alertname
-alerts all all-except alloc allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
-allowunauthenticated alone alongside alpine already already-rolled-back already-there alrm also alter alternative although always
-ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
-ansi_colors_disabled answer answered answering answers any any-plan anything anyway aof apache apart api api.err.devicebusy
-api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-times
-apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval approve approved
-approved-plans approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-policy
-apt-status apt.conf apt_config arch architecture archive archive-space archive_prefix archives are args argument arguments argv
-arm arm-ha arm-wake-timer around array arrive arrived as aside ask asked asked-by askedatms asks assert assign assistant
-assume-yes assumeno async at at-once at-work atms attached attempt attempts attention attributes audit auth auth_insecure
-auth_insecure_client_key_type auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed
-auth_insecure_keys_creatable auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets
-authentication authority authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-restart auto-submitted
-autoclean autofs automatic automatically automount autoremove autostart autostart-off autostart-on avail available avoid avoids
-await awaiting-start awaitingrestart awake away awk b back backed background backing backports backup backup-server backups
-backups.newest bacula bacula-director bad balancer balancer-off balancer-on balancer.failed balancers balloon base base-files
-base-time base64 based baseline bash basic basicconstraints batch be bearer became because become becomes been before
-before-debian before-node before-nodes began begin begin-disruption begin-guest-rollback begin-rollback beginning begins begun
-behind being belong belongs below beside besides best between beyond-rollback bin binaries binary bind bind-mount bios bits blk
-block block-size blocked blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized
-bluestore_disk_size_mismatch bluestore_free_fragmentation bluestore_legacy_statfs bluestore_no_compression
-bluestore_no_per_pg_omap bluestore_no_per_pool_omap bluestore_slow_op_alert bmessage bold bolt boltdb bond bookmark bookmarks
-bookworm boolean boot boot-facts boot-loader boot-partitions boot-space bootable bootable.known bootable.value bootablekernels
-bootablekernelsquery bootctl booted bootid booting bootloader bootloaderquery boots bootshares bootstrap borrowed both boundary
-boundby bpo bpo12 break breaks brick bricks bridge bridges briefly bring bringing brings broader broke broken broken-repository
-brokenrepositories bs btime btrfs btrfs-complete btrfs-error-free bug build buildkernelfacts buildrestoreoptions builds built
-built-in bullseye bundle bus busctl buster busy but by by-repository byte byte-order bytes c c.utf-8 c_min ca cabling cacert cache
-cakey calendar calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried
-cancel cancel-operation cancellation cancelled cancelrequestederror candidate cannot capacity capture-output card carried carries
-carry case cat catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd
-ceph-quincy ceph-reef ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup
-change change.made change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing
-chapter character characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process
-chmod choice choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning
-cleanly clear clear-groups cleared clears clevis client client-authentication client-timeout clients clients-since-snapshot
-clipboard clock clocks clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-hold cluster-network
-cluster.fw cluster.held cluster.unready cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation
-collect collection collector.textfile.directory color column combine come comes comm command command-line command-only
-commandfailederror commandranges commands commandtimeoutsms.file commas common community community-script community-scripts
-compare compared compares compareversions comparing complete complete-handover completed completes completion completions
-component components compose compress concat conf config config-files config-names config.image config.yaml config_version configs
-configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting
-conflicts connect connect-timeout connected connecting connection connections consider considers console consoles const
-consumers-stopped cont contact contain container containers contains content content-dirs content-disposition content-type
-continue continues contradicts control controller convenient convert copied copies copy copy-web-certificate copy.checked
-copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice
-corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters
-counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates createtxg
-createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d
-crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
-daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database
-databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates
-datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline
-deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
-debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided
-decides decision decisions declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool
-del delay delayed delete deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend
-dependant dependants dependencies dependency depends deploy described describes description despite destroy destroyed destructive
-detached detail details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ
-differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname
-disable disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards
-disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt
-disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams
-dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
+/var/lib/proxroll-update /var/lib/proxroll/certificates /var/lib/proxroll/runs /var/lib/proxroll/runs/run/upgrade-node.log
+/var/lib/proxroll/update-trials.json /var/lib/rpm /var/lib/sss /var/lib/ucf/hashfile /var/lib/vnstat /var/lib/vz
+/var/lib/vz/snippets /var/lib/wtmpdb /var/log /var/log/dpkg.log /var/log/messages /var/log/pve/tasks/active
+/var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump /var/run/qemu-server /var/spool/cron/crontabs /var/tmp
+/version /vmlinuz /wait /wal /wiredtigerlog a a-z a-za-z a-za-z0-9 a-zd a2enconf a2enmod abandon abandoned able abort aborted
+about above abrupt absence absent accept accept_quorum_loss acceptable accepted accepting accepts access according account
+accuracysec acquire across act action actions activate activating activation active active+clean activeentertimestamp activestate
+actual actually add added added-hook added-steps added-work addext adding addition addr address addresses adds admin administrator
+admission admit admit-guests admitted adopt adopted adoption advance advanced advice advises advisories affect affected affinity
+after after-context after-cut after-nodes after-service after-web-server after_first_node afterwards again against age age-unknown
+agent agent-device ago agree ahead ahosts alarm alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences
+alertmanager.token alertmanager.wait_for alertname alerts all all-except alloc allow allow-downgrades allow-insecure
+allow-releaseinfo-change allow_removals allowed-nodes allows allowunauthenticated alone alongside alpine already
+already-rolled-back already-there alrm also alter alternative although always ambiguous amd amd-sev amd64 amd64-microcode among
+amount amp an ana and anew announce announced announces another ansi_colors_disabled answer answered answering answers any
+any-plan anything anyway aof apache apart api api.err.devicebusy api.err.loginrequired api.err.nopermission api.err.nositecontext
+api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-times apk-upgrade appear appeared appears application applications
+applied applies apply applychanges applying approval approve approved approved-plans approved.json apt apt-cache apt-config
+apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-policy apt-status apt.conf apt_config arch architecture archive
+archive-space archive_prefix archives are args argument arguments argv arm arm-ha arm-wake-timer around array arrive arrived as
+aside ask asked asked-by askedatms asks assert assign assistant assume-yes assumeno async at at-once at-work atms attached attempt
+attempts attention attributes audit auth auth_insecure auth_insecure_client_key_type auth_insecure_global_id_reclaim
+auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed auth_insecure_keys_creatable
+auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets authentication authority
+authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-restart auto-submitted autoclean autofs automatic
+automatically automount autoremove autostart autostart-off autostart-on avail available avoid avoids await awaiting-start
+awaitingrestart awake away awk b back backed background backing backports backup backup-server backups backups.newest bacula
+bacula-director bad balancer balancer-off balancer-on balancer.failed balancers balloon base base-files base-time base64 based
+baseline bash basic basicconstraints batch be bearer became because become becomes been before before-debian before-node
+before-nodes began begin begin-disruption begin-guest-rollback begin-rollback beginning begins begun behind being belong belongs
+below beside besides best between beyond-rollback bin binaries binary bind bind-mount bios bits blk block block-size blocked
+blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized bluestore_disk_size_mismatch
+bluestore_free_fragmentation bluestore_legacy_statfs bluestore_no_compression bluestore_no_per_pg_omap bluestore_no_per_pool_omap
+bluestore_slow_op_alert bmessage bold bolt boltdb bond bookmark bookmarks bookworm boolean boot boot-facts boot-loader
+boot-partitions boot-space bootable bootable.known bootable.value bootablekernels bootablekernelsquery bootctl booted bootid
+booting bootloader bootloaderquery boots bootshares bootstrap borrowed both boundary boundby bpo bpo12 break breaks brick bricks
+bridge bridges briefly bring bringing brings broader broke broken broken-repository brokenrepositories bs btime btrfs
+btrfs-complete btrfs-error-free bug build buildkernelfacts buildrestoreoptions builds built built-in bullseye bundle bus busctl
+buster busy but by by-repository byte byte-order bytes c c.utf-8 c_min ca cabling cacert cache cakey calendar
+calendarrejectederror call call-off-maintenance called calm came can canaries canary canary.failed canary.not-tried cancel
+cancel-operation cancellation cancelled cancelrequestederror candidate cannot capacity capture-output card carried carries carry
+case cat catch catches cause causes cd cdrom centos ceph ceph-base ceph-common ceph-daemon ceph-mgr.target ceph-osd ceph-quincy
+ceph-reef ceph-restart ceph.done ceph.restart cephfs cert certain certificate certificate.failed certificates cgroup change
+change.made change.reverted changed changed-detail changelog changelog.debian.gz changelog.gz changelogs changes changing chapter
+character characters chat_id check check.blocked checked checking checklist checks checksum chgrp child child_process chmod choice
+choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up.failed clean_up cleaned cleaning cleanly clear
+clear-groups cleared clears clevis client client-authentication client-timeout clients clients-since-snapshot clipboard clock
+clocks clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-hold cluster-network cluster.fw
+cluster.held cluster.unready cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation collect
+collection collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror
+commandranges commands commandtimeoutsms.file commas common community community-script community-scripts compare compared compares
+compareversions comparing complete complete-handover completed completes completion completions component components compose
+compress concat conf config config-files config-names config.image config.yaml config_version configs configuration configure
+configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting conflicts connect
+connect-timeout connected connecting connection connections consider considers console consoles const consumers-stopped cont
+contact contain container containers contains content content-dirs content-disposition content-type continue continues contradicts
+control controller convenient convert copied copies copy copy-web-certificate copy.checked copy.kept copy.unusable copy_extensions
+copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool
+corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters counting counts cover covers cp cpu
+cpus cputype crash crashed crashes crashing create created created-by creates createtxg createunparsableoutputerror creation
+credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d crypttab csv ct ctime curl current
+currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err
+daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database databases datacenter
+datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates datname day days db
+db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain
+deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian
+debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided decides decision decisions
+declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool del delay delayed delete
+deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants
+dependencies dependency depends deploy described describes description despite destroy destroyed destructive detached detail
+details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ differences
+different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname disable
+disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards disconnected
+disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt disruption
+disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams dnf-upgrade
+dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
 down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
 dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused drained draining
 drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain

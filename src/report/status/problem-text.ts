@@ -28,17 +28,21 @@ export interface ProblemText {
 const maxEvidenceLength = 160;
 const maxEvidenceClauses = 2;
 const lastingMs = 3 * 86_400_000;
+const skippedRebootNote = { text: 'the node keeps running meanwhile, but some of its updates need that reboot' } as const;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const [condition, urgency] = judgeCondition(problem);
-  const { machine, isUnwatched } = problem;
+  const { machine, kind, isUnwatched, facts = {} } = problem;
+  const isSkippedReboot = kind === 'unpatched' && facts.rebootObstacle !== undefined;
+  const causes = isSkippedReboot ? (facts.evidence?.split('; ', maxEvidenceClauses).map(quote) ?? []) : [describeCause(problem)];
+  const advice = addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs));
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
     condition,
-    details: [describeCause(problem), describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
+    details: [...causes, describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
       text ? toSentence(text) : [],
     ),
-    advice: toInstructions(addRetryAdvice(chooseAdvice(problem, nowMs), problem).map((step) => endWaiting(step, problem, nowMs))),
+    advice: toInstructions(isSkippedReboot ? [...advice, skippedRebootNote] : advice),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
 }
@@ -111,11 +115,6 @@ export function worksAfterRollback({ kind, facts }: MachineProblem): boolean {
 /** A record of an earlier release has only the summary. */
 function describeCause(problem: MachineProblem): string {
   const { summary, vmid, faultyPool, evidence: present, facts: { code, headline = summary, evidence } = {} } = problem;
-  if (problem.kind === 'unpatched' && problem.facts?.rebootObstacle !== undefined)
-    return [
-      ...(evidence?.split('; ', maxEvidenceClauses).map(quote) ?? []),
-      'the node stays up, but some of its updates take effect only after a reboot',
-    ].join('; ');
   // The headline of a guest's failed verification says no more than ours, and is no longer true after a rollback.
   if (code !== 'rejoin.deadline' || vmid === undefined || evidence === undefined)
     return evidence === undefined ? headline : `${headline} (${quote(evidence)})`;
@@ -162,7 +161,7 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
     const text =
-      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you know it, exclude it';
+      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you happen to know it, you can exclude it';
     return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
@@ -234,12 +233,19 @@ function hasNoRepair({ kind, evidence, steps, facts }: MachineProblem): boolean 
   return kind === 'damage' && evidence !== undefined && facts?.code === 'upgrade.failed' && !isRepair;
 }
 
+/** A guest with one broken service still does its other work, so going back costs more with each day. */
 function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
   const time = formatPastTime(atMs, nowMs);
+  const isOld = nowMs - atMs >= lastingMs;
   if (snapshot === undefined)
-    return { text: `for the commands that restore its backup from ${time}, run`, command: `proxroll updates ${guest}` };
+    return {
+      text: isOld
+        ? `try to repair it first, because its backup from ${time} lacks everything written since. For all errors and the way back, run`
+        : `for the commands that restore its backup from ${time}, run`,
+      command: `proxroll updates ${guest}`,
+    };
   return {
-    text: `to undo the update and everything else since ${time}, run`,
+    text: `${isOld ? 'try to repair it first. Otherwise, ' : ''}to undo the update and everything else since ${time}, run`,
     command: String(formatGuestRollbackCommand({ guest, snapshot })),
   };
 }
