@@ -27,6 +27,13 @@ for (const [title, message, isSent] of [
     assert.equal(Object.values(defaultReceivers).filter((receiver) => receiverAcceptsMessage(receiver, message)).length, isSent ? 1 : 0);
   });
 
+test('a routine night stays silent for the default topics in any order', () => {
+  const about = ['result', 'not-back', 'blocked', 'failed', 'drained', 'paused', 'own-reboot', 'planned'] as const;
+  const accepts = (topics: readonly (typeof about)[number][]): boolean =>
+    receiverAcceptsMessage({ kind: 'mail', severity: 'info', about: topics }, { kind: 'finished', severity: 'info', isRoutine: true });
+  assert.deepEqual([accepts(about), accepts(['result'])], [false, true]);
+});
+
 const finished: NotificationMessage = {
   kind: 'finished',
   severity: 'info',

@@ -95,7 +95,7 @@ export function receiverAcceptsMessage(receiver: Subscription, message: RoutedMe
 }
 
 function wantsRoutineMessages({ kind, about }: Subscription): boolean {
-  return kind === 'webhook' || (about.length > 0 && about.join() !== defaultTopics.join());
+  return kind === 'webhook' || (about.length > 0 && [...about].sort().join() !== [...defaultTopics].sort().join());
 }
 
 function listTopics({ kind, severity, isOwnReboot, hadEmptyPlan }: RoutedMessage): readonly NotificationTopic[] {
