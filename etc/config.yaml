@@ -154,7 +154,7 @@
 # settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that
 # runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had
 # something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing.
-# `receivers: {}` turns that off.
+# `receivers: {}` turns all messages off.
 # (mapping to a value in one of several formats)
 #receivers: {root: {kind: mail, severity: info, about: [planned, own-reboot, paused, drained, failed, blocked, result, not-back], to: [root]}}
 

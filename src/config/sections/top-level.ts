@@ -94,7 +94,7 @@ export const keysSchema = z.strictObject({
     .record(configEntryNameSchema, receiverSchema)
     .default(defaultReceivers)
     .describe(
-      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing. `receivers: {}` turns that off.',
+      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify, Telegram or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before the node that runs proxroll reboots, when a run pauses, fails or cannot start, and at the end of every run that had something to do; Proxmox VE forwards it to its own notification targets. A routine night sends nothing. `receivers: {}` turns all messages off.',
     ),
   announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
   web_address: z
