@@ -105,30 +105,30 @@ cluster.held cluster.unready cluster_name clusters cmd cmdline cn cntrltype coal
 collection collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror
 commandranges commands commandtimeoutsms.file commas common community community-script community-scripts compare compared compares
 compareversions comparing complete complete-handover completed completes completion completions component components compose
-compress concat conf config config-files config-names config.image config.yaml config_version configs configuration configure
-configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting conflicts connect
-connect-timeout connected connecting connection connections consider considers console consoles const consumers-stopped cont
-contact contain container containers contains content content-dirs content-disposition content-type continue continues contradicts
-control controller convenient convert copied copies copy copy-web-certificate copy.checked copy.kept copy.unusable copy_extensions
-copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool
-corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters counting counts cover covers cp cpu
-cpus cputype crash crashed crashes crashing create created created-by creates createtxg createunparsableoutputerror creation
-credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d crypttab csv ct ctime curl current
-currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err
-daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database databases datacenter
-datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates datname day days db
-db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain
-deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian
-debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided decides decision decisions
-declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool del delay delayed delete
-deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants
-dependencies dependency depends deploy described describes description despite destroy destroyed destructive detached detail
-details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ differences
-different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname disable
-disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards disconnected
-disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt disruption
-disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams dnf-upgrade
-dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
+compress concat conditiontimestamp conf config config-files config-names config.image config.yaml config_version configs
+configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting
+conflicts connect connect-timeout connected connecting connection connections consider considers console consoles const
+consumers-stopped cont contact contain container containers contains content content-dirs content-disposition content-type
+continue continues contradicts control controller convenient convert copied copies copy copy-web-certificate copy.checked
+copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice
+corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters
+counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates createtxg
+createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d
+crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
+daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database
+databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates
+datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline
+deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
+debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided
+decides decision decisions declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool
+del delay delayed delete deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend
+dependant dependants dependencies dependency depends deploy described describes description despite destroy destroyed destructive
+detached detail details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ
+differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname
+disable disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards
+disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt
+disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams
+dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
 down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
 dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused drained draining
 drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain

@@ -18,6 +18,7 @@ const usual = {
   name: 'app',
   state: 'active running',
   started: '01 10:00',
+  attempted: '01 10:00',
   restarts: 0,
   boot: 7,
   tcp: ['0.0.0.0:80'],
@@ -34,12 +35,12 @@ function formatAddress(text: string): string {
 }
 
 function connect(machine: Machine): HostShell {
-  const { name, state, started, restarts, boot, tcp, udp, owner, addresses } = { ...usual, ...machine };
+  const { name, state, started, attempted, restarts, boot, tcp, udp, owner, addresses } = { ...usual, ...machine };
   const unit = `Id=${name}.service LoadState=loaded WantedBy=multi-user.target NRestarts=${restarts} ActiveState=${state.replace(' ', ' SubState=')}`;
   return createAnsweringHost('app', {
     boot_id: `0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f9\n1 (systemd) S${` ${boot}`.repeat(20)}\n`,
     'self/mounts': '/dev/sda1 / ext4 rw 0 0\n',
-    'systemctl show': `${unit.replaceAll(' ', '\n')}\nExecMainStartTimestamp=Thu 2026-12-${started}:00 UTC`,
+    'systemctl show': `${unit.replaceAll(' ', '\n')}\nExecMainStartTimestamp=Thu 2026-12-${started}:00 UTC\nConditionTimestamp=Thu 2026-12-${attempted}:00 UTC`,
     'list-units': '',
     'date +%s': '1798747200\n',
     'ps -e': `7 1 0::/system.slice/${name}.service\n8 7 0::/system.slice/${name}.service`,
@@ -89,6 +90,7 @@ const rows: readonly (readonly [title: string, expected: string, before: Machine
   ['a stop for a backup after a boot', 'healthy', {}, { ...booted, ...stopped }, booted],
   ['a name server that somebody has stopped', 'doubtful after 20 min', { udp: ['*:53'], answers: ['DNS'] }, stopped],
   ['a restarted service that stays down', 'broken after 20 min', {}, { ...restarted, ...stopped }],
+  ['a restart that a condition of the unit refuses', 'broken after 20 min', {}, { attempted: '31 19:59', ...stopped }],
   ['a tunnel that drops once more', 'healthy', { restarts: 6 }, dropped, { restarts: 7 }],
   ['a tunnel that goes on dropping', 'doubtful after 3 min', { restarts: 6 }, { ...dropped, started: '31 19:59', restarts: 9 }],
   ['the failure of a unit that has flapped today', 'doubtful after 3 min', { restarts: 2, started: '31 15:00' }, { ...booted, ...failed }],

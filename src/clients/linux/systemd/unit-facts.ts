@@ -13,8 +13,11 @@ import {
 } from '../../core/query.ts';
 
 const dependencyProperties = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'];
-/** A daemon that replaces its own process, as nginx does in an upgrade, changes only the last of these. */
-const startProperties = ['InactiveExitTimestamp', 'ActiveEnterTimestamp', 'ExecMainStartTimestamp'];
+/**
+ * A daemon that replaces its own process, as nginx does in an upgrade, changes only `ExecMainStartTimestamp`. A start that a condition of
+ * the unit refuses changes only `ConditionTimestamp`.
+ */
+const startProperties = ['InactiveExitTimestamp', 'ActiveEnterTimestamp', 'ExecMainStartTimestamp', 'ConditionTimestamp'];
 const properties = [
   'Id,Names,Description,LoadState,ActiveState,SubState,UnitFileState,FragmentPath,Type,ExecMainCode,ExecMainStatus,NRestarts,TriggeredBy',
   ...dependencyProperties,
