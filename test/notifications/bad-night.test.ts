@@ -210,8 +210,28 @@ test('a skipped reboot says what becomes of the node, and keeps the clauses of i
   const facts = { rebootObstacle: 'vm 140 failed to shut down', evidence: 'got timeout; the timer tries again next week' };
   assert.match(
     readResult({}, { machine: 'pve1', summary: '', steps: [], facts }).mail,
-    /\nGot timeout\. The timer tries again next week\. The node keeps running meanwhile, but some of its updates need that reboot\./,
+    /\nGot timeout\. The timer tries again next week\. The node keeps running its guests meanwhile, but some of its updates need that reboot\./,
   );
+});
+
+test('the advice for a guest that ignores its shutdown reboots the node, and ends the problem', async () => {
+  const guests = { 100: { on: 'pve1', name: 'router', shutdownMs: 'never' }, 101: buildContainer('wiki') } as const;
+  const site = await NightlySite.create(guests, 'guests.policy: { all: shutdown }', 'stages: nodes');
+  const { program } = site;
+  const { world } = program;
+  new Repositories(world).publishSecurityFix('libc6', [world.node('pve1')]);
+  await site.passNights();
+  const { mail } = readLastMessage(site);
+  const [, command = ''] =
+    /stop guest 100 yourself, run this, and check afterwards that it runs again:\n {4}proxroll (.*)/.exec(mail) ?? [];
+  assert.equal(command, 'run --reboot-only pve1 --now', mail);
+  const { bootId } = world.node('pve1');
+  world.guests.halt(world.guest(100), 'operator');
+  await program.calls([...command.split(' '), '--yes']);
+  await program.ends();
+  assert.notEqual(world.node('pve1').bootId, bootId);
+  assert.deepEqual([world.guest(100).status, world.guest(101).status], ['running', 'running']);
+  assert.doesNotMatch((await program.calls(['status'])).out, /was not rebooted/);
 });
 
 test('the notice of a skipped node quotes the error, and says that a repair still counts', () => {

@@ -10,7 +10,6 @@ import { wasRolledBack } from '../turns/machine-changes.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { findNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
-import { formatList } from '../../model/text/format.ts';
 
 const downCodes: readonly CauseCode[] = ['guest.lost', 'reboot.deadline', 'rejoin.deadline'];
 
@@ -35,13 +34,12 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
 
 /** The obstacle matters to the owner, and the reasons for the reboot do not. */
 function describeSkippedReboot({ headline, evidence, stuckGuests = [] }: NodeLimit): TurnBrief {
-  const guests = `${stuckGuests.length === 1 ? 'guest' : 'guests'} ${formatList(stuckGuests.map(({ vmid }) => `${vmid}`))}`;
   return {
     headline: `its reboot was skipped, because ${headline}`,
     rebootObstacle: headline,
     ...omitUndefined({
       evidence: evidence || undefined,
-      setback: stuckGuests.length === 0 ? undefined : `the reboot can go ahead if you stop ${guests} yourself just before the next run`,
+      stuckVmids: stuckGuests.length === 0 ? undefined : stuckGuests.map(({ vmid }) => vmid),
     }),
   };
 }

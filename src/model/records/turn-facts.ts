@@ -13,6 +13,8 @@ const turnBriefSchema = z.object({
   evidence: z.string().optional(),
   /** What has kept a node from its reboot. */
   rebootObstacle: z.string().optional(),
+  /** The guests that did not leave that node. */
+  stuckVmids: z.array(z.number()).readonly().optional(),
   /** A later failure that the advice is about, such as that of the rollback. */
   setback: z.string().optional(),
   /** True if any of its causes is that the machine has stopped, has not come back or has failed its verification. */

@@ -5,6 +5,7 @@ import type { MachineProblem, ProblemFacts } from '../../model/records/open-prob
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
 import { continuesAction, type AdviceStep } from '../../model/text/advice-steps.ts';
 import { isDestructiveCommand } from '../../model/text/destructive-commands.ts';
+import { formatList } from '../../model/text/format.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { omitFurtherFetchErrors, toInstructions, toSentence } from '../../model/text/sentences.ts';
@@ -28,7 +29,6 @@ export interface ProblemText {
 const maxEvidenceLength = 160;
 const maxEvidenceClauses = 2;
 const lastingMs = 3 * 86_400_000;
-const skippedRebootNote = { text: 'the node keeps running meanwhile, but some of its updates need that reboot' } as const;
 
 export function describeProblem(problem: MachineProblem, nowMs: number): ProblemText {
   const [condition, urgency] = judgeCondition(problem);
@@ -42,7 +42,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     details: [...causes, describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
       text ? toSentence(text) : [],
     ),
-    advice: toInstructions(isSkippedReboot ? [...advice, skippedRebootNote] : advice),
+    advice: toInstructions(isSkippedReboot ? [...advice, ...adviseSkippedReboot(problem)] : advice),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
 }
@@ -173,6 +173,15 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
   return first;
+}
+
+/** A guest that its owner has stopped comes back by itself only if it had ignored proxroll's shutdown. */
+function adviseSkippedReboot({ machine, facts: { stuckVmids = [] } = {} }: MachineProblem): readonly AdviceStep[] {
+  const note = { text: 'the node keeps running its guests meanwhile, but some of its updates need that reboot' };
+  if (stuckVmids.length === 0) return [note];
+  const [noun, runs] = stuckVmids.length === 1 ? ['guest', 'it runs'] : ['guests', 'they run'];
+  const text = `to reboot now, stop ${noun} ${formatList(stuckVmids.map(String))} yourself, run this, and check afterwards that ${runs} again`;
+  return [{ text, command: `proxroll run --reboot-only ${posixQuote(machine)} --now` }, note];
 }
 
 /** A run's result is written before the refresh that finds the missing fix. */
