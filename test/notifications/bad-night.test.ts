@@ -10,7 +10,7 @@ import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { describeResult } from '../../src/notifications/plain/result.ts';
 import { describeObstacles } from '../../src/notifications/plain/obstacles.ts';
 import { toNodeLimitFinding } from '../../src/model/run/node-limit.ts';
-import { describeResolution } from '../../src/notifications/plain/problems.ts';
+import { describeReminders, describeResolution } from '../../src/notifications/plain/problems.ts';
 import type { Alert } from '../../src/notifications/news-and-reminders.ts';
 import { began, toRunState } from '../report/run-fixtures.ts';
 import { Repositories } from '../year/repositories.ts';
@@ -259,6 +259,21 @@ test('the end of one problem explains the one that remains', () => {
   const { mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeResolution(ended, 0) }] });
   assert.match(mail, /^pi is no longer being skipped, but an earlier problem is still open /);
   assert.match(mail, /Still open from before: nas has a broken package repository\. Its key has expired\. Renew it\./);
+});
+
+test('a guest that has just gone down heads the reminder of a lesser problem, but does not ring again', () => {
+  const nowMs = 28 * 86_400_000;
+  const problems: readonly MachineProblem[] = [
+    { machine: 'nas', kind: 'repository', summary: 'its key has expired', steps: [], sinceMs: 0 },
+    { machine: 'ct 101 (wiki)', vmid: 101, kind: 'damage', summary: '', steps: [], sinceMs: nowMs, facts: { code: 'rejoin.deadline' } },
+  ];
+  const alerts = problems.map((problem): Alert => ({ ...skipAlert, subject: problem.machine, sinceMs: problem.sinceMs, problem }));
+  const { message, mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeReminders(alerts, nowMs) }] });
+  assert.match(
+    mail,
+    /^Still open from before: wiki is down after its update [^]*\nnas has a broken package repository \(reminder after 28 days\)/,
+  );
+  assert.notEqual(listPriorities(message)[0], 5);
 });
 
 test('the owner is no longer asked to wait once a problem has lasted', () => {

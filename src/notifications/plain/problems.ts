@@ -128,17 +128,21 @@ export function describeOpenAlerts(alerts: readonly Alert[], nowMs: number): rea
   ];
 }
 
-/** A recent problem comes last. It is not left out, because one that follows from another has had no message of its own. */
+/**
+ * A recent problem comes last, unless it is urgent, and then it does not ring again. It is not left out, because one that follows from
+ * another has had no message of its own.
+ */
 export function describeReminders(alerts: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const problems = omitRepeatedProblems(alerts.flatMap(({ problem }) => problem ?? []));
   const distinct = alerts.filter(({ problem }) => problem === undefined || problems.includes(problem));
   const recent = distinct.filter(({ sinceMs }) => nowMs - sinceMs < recentMs);
   const due = distinct.filter((alert) => !recent.includes(alert));
+  const recentParagraphs = describeOpenAlerts(recent, nowMs);
+  const urgent = due.length === 0 ? [] : recentParagraphs.filter(({ level }) => level === 'urgent');
   return [
+    ...urgent.map((one) => markAsEarlier('Still open from before:', 'important', one)),
     ...describeWithAge(due, nowMs),
-    ...describeOpenAlerts(recent, nowMs).map((one): Paragraph =>
-      one.level === 'urgent' && due.length > 0 ? { ...one, level: 'important' } : one,
-    ),
+    ...recentParagraphs.filter((one) => !urgent.includes(one)),
   ];
 }
 
