@@ -173,6 +173,16 @@ test('a guest that is still down heads a later result with its way back, but doe
   assert.notEqual(listPriorities(message)[0], 5);
 });
 
+test('a later update of a guest that is still down describes its damage once', async () => {
+  const site = await passNight({ 102: buildDoomedContainer('jellyfin') }, 'guests.patch: { type:ct: { snapshot: keep } }');
+  new Repositories(site.program.world).publishSecurityFix('sudo');
+  await site.program.calls(['run', 'jellyfin', '--yes']);
+  await site.program.ends();
+  const { mail } = readLastMessage(site);
+  assert.match(mail, /jellyfin is down after its update[^]*\n {4}proxroll rollback 102 /);
+  assert.doesNotMatch(mail, /has not recovered/);
+});
+
 test('a later result is no all-clear, and says that it has not checked an earlier obstacle', async () => {
   const fileSystems = { '/': { totalBytes: 5e9, freeBytes: 1e8 } };
   const site = await passNight(

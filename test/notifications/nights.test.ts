@@ -142,7 +142,7 @@ test('a reminder does not quote the repository error of a guest that can no long
   assert.match(mails[0]?.text ?? '', /EXPKEYSIG/);
   program.world.guest(110).status = 'stopped';
   await refresh(9);
-  assert.match(mails[1]?.text.replaceAll(/\s+/g, ' ') ?? '', /broken package repository.*could not be checked again/);
+  assert.match(mails[1]?.text.replaceAll(/\s+/g, ' ') ?? '', /broken package repository.*may work again by now/);
   assert.doesNotMatch(mails[1]?.text ?? '', /EXPKEYSIG/);
 });
 

@@ -60,7 +60,10 @@ test('leads with an obstacle and its reason, once for each machine', () => {
       .map(({ headline, details = [] }) => [headline.replace(/ on \w+ \d\d:\d\d/, ''), ...details]);
   const rest = ['The rest of the run goes ahead, on 1 node and 1 guest'];
   assert.deepEqual(listLeads([]), [['pve3 cannot be patched', 'Held by /etc/proxroll/hold.'], rest]);
-  assert.deepEqual(listLeads([limit]), [['pve3 cannot be patched', 'Its disk is full.'], rest]);
+  assert.deepEqual(listLeads([limit]), [
+    ['pve3 cannot be patched', 'Its disk is full.', 'The run checks that again when it starts.'],
+    rest,
+  ]);
 });
 
 test('lists machines in order and names the excluded ones', () => {

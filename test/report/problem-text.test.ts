@@ -75,7 +75,7 @@ test('advises a repair first once going back would cost days of data', () => {
     [advise(undefined, 11), advise(undefined, 20), advise('before', 20)],
     [
       'For the commands that restore its backup from 03:00, run',
-      'Try to repair it first, because its backup from 03:00 on 11 Apr lacks everything written since. For all errors and the way back, run',
+      'Try to repair it first, because its backup from 03:00 on 11 Apr lacks everything written since. To see all errors and the commands that restore it, run',
       'Try to repair it first. Otherwise, to undo the update and everything else since 03:00 on 11 Apr, run',
     ],
   );

@@ -59,7 +59,7 @@ export function describeResult(
     ]),
     ...describeUnlocks(state),
     ...(state.handover === undefined ? describeChangesLeft(state) : []),
-    ...describeWarnings(state, explained, stops),
+    ...describeWarnings(state, explained, stops).filter((warning) => !repeatsDamage(warning, earlier)),
     ...describeFinalCheck(state),
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
@@ -93,6 +93,14 @@ export function emphasizeNews(
     ...paragraphs.filter((one) => !known.includes(one)),
     ...known.map((one): Paragraph => ({ ...one, level: staysImportant(one) ? 'important' : 'known' })),
   ];
+}
+
+/** A warning that only points to `proxroll status` adds nothing to the description of its machine's damage. */
+function repeatsDamage({ machines = [], advice = [] }: Paragraph, problems: readonly MachineProblem[]): boolean {
+  return (
+    advice[0]?.command === 'proxroll status' &&
+    machines.every((title) => problems.some(({ machine, kind }) => machine === title && kind === 'damage'))
+  );
 }
 
 /** Such an obstacle, like an offline node, matters more than the missed updates, and often explains the guests' skips too. */

@@ -249,7 +249,7 @@ function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFac
   if (snapshot === undefined)
     return {
       text: isOld
-        ? `try to repair it first, because its backup from ${time} lacks everything written since. For all errors and the way back, run`
+        ? `try to repair it first, because its backup from ${time} lacks everything written since. To see all errors and the commands that restore it, run`
         : `for the commands that restore its backup from ${time}, run`,
       command: `proxroll updates ${guest}`,
     };
