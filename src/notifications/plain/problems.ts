@@ -199,9 +199,11 @@ export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph
 export function describeResolution(ended: readonly Alert[], nowMs: number): readonly Paragraph[] {
   const isSettled = ended.every(({ remaining }) => remaining === undefined);
   const remaining = ended.flatMap(({ remainingProblem }) => remainingProblem ?? []);
+  // The sentence about an end already names what remains, so it stays the subject.
+  const details = describeEarlierProblems(remaining, nowMs).map((one): Paragraph => ({ ...one, level: 'known' }));
   return [
     ...describeEndedAlerts(ended),
-    ...describeEarlierProblems(remaining, nowMs),
+    ...details,
     ...(isSettled ? [buildParagraph('minor', 'You need to do nothing more about this')] : []),
   ];
 }
