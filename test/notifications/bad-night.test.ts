@@ -220,7 +220,7 @@ test('a skipped reboot says what becomes of the node, and keeps the clauses of i
   const facts = { rebootObstacle: 'vm 140 failed to shut down', evidence: 'got timeout; the timer tries again next week' };
   assert.match(
     readResult({}, { machine: 'pve1', summary: '', steps: [], facts }).mail,
-    /\nGot timeout\. The timer tries again next week\. The node keeps running its guests meanwhile, but some of its updates need that reboot\./,
+    /\nGot timeout\. The timer tries again next week\. The run left the node running, but some of its updates need that reboot\./,
   );
 });
 

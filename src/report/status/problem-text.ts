@@ -177,7 +177,7 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
 
 /** A guest that its owner has stopped comes back by itself only if it had ignored proxroll's shutdown. */
 function adviseSkippedReboot({ machine, facts: { stuckVmids = [] } = {} }: MachineProblem): readonly AdviceStep[] {
-  const note = { text: 'the node keeps running its guests meanwhile, but some of its updates need that reboot' };
+  const note = { text: 'the run left the node running, but some of its updates need that reboot' };
   if (stuckVmids.length === 0) return [note];
   const [noun, runs] = stuckVmids.length === 1 ? ['guest', 'it runs'] : ['guests', 'they run'];
   const text = `to reboot now, stop ${noun} ${formatList(stuckVmids.map(String))} yourself, run this, and check afterwards that ${runs} again`;
