@@ -73,7 +73,8 @@ interface Setup {
 
 export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`nodes and guests in one run, ${suite}`);
-  const config = `${healthyGuestsConfig}    till: { snapshot: true }\n`;
+  // A service that is down without a crash is awaited for the whole deadline.
+  const config = `${healthyGuestsConfig}    till: { snapshot: true }\ndeadlines: { rejoin: 6 }\n`;
   const setup = await setUp(labRun, suite, deb, { ...healthyGuests, 150: brokenGuest }, config);
   const { phase } = await runServiceToEnd(setup.cluster);
   const { stdout } = await setup.cluster.ssh.try(getFirstNodeAddress(setup.cluster), 'proxroll report');
