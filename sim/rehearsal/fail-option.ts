@@ -1,7 +1,7 @@
 /** Parses the values of `proxroll rehearse --fail`. Each value becomes a scenario action that is tied to a suitable step of the plan. */
 import type { Config } from '../../src/config/schema.ts';
 import { formatGuestTitle, mayGuestBeRunning } from '../../src/model/guests/guest.ts';
-import type { Plan } from '../../src/model/plan/plan.ts';
+import { isSkippedAsUpToDate, type Plan } from '../../src/model/plan/plan.ts';
 import { valueOrDefault } from '../../src/model/query-result.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import type { StepId } from '../../src/model/plan/step.ts';
@@ -161,7 +161,9 @@ function listStepKinds({ plan }: FaultTargets, node: string): readonly string[] 
 function getPlannedStep(targets: FaultTargets, node: string, kind: string): StepId {
   const steps = listStepKinds(targets, node);
   if (steps.includes(kind)) return `pve/${node}/${kind}`;
-  const why = steps.length === 0 ? `${node} has nothing to do` : `its steps are ${steps.join(', ')}`;
+  const skip = targets.plan.skippedMachines.find((other) => other.subject === node && !isSkippedAsUpToDate(other));
+  const idle = skip === undefined ? `${node} has nothing to do` : `${node} is left out (${skip.why})`;
+  const why = steps.length === 0 ? idle : `its steps are ${steps.join(', ')}`;
   throw new InvalidFaultError(`${node} has no ${kind} step in this plan: ${why}`);
 }
 

@@ -59,5 +59,10 @@ for (const [text, says] of wrong)
       (error: unknown) => error instanceof InvalidFaultError && says.test(error.message),
     ));
 
+test('gives the reason why a node has no turn', () => {
+  const plan = { ...stage.plan, nodePlans: [], skippedMachines: [{ subject: 'pve2', why: 'its packages cannot be read' }] };
+  assert.throws(() => parseFailOption('pve2 never-returns', { ...stage, plan }), /pve2 is left out \(its packages cannot be read\)/);
+});
+
 test('explains that a node cannot fail in a plan that patches no node', () =>
   assert.throws(() => parseFailOption('pve2 down', { ...stage, plan: { ...stage.plan, nodePlans: [] } }), /this plan patches no node/));
