@@ -34,7 +34,7 @@ test('updates shows the problems in its table, and all steps for one machine', a
   assert.match(out, /\(sonarr\) +needs repair[^]*\(docker\) +update failed[^]*\(adguard\) +up to date/);
   const { out: details } = await program.calls(['updates', 'sonarr']);
   assert.match(details, /needs repair[^]*\n +pct restore NEW_VMID/);
-  assert.doesNotMatch(details, /up to date|not by proxroll|docker/);
+  assert.doesNotMatch(details, /up to date|docker/);
   assert.match((await program.calls(['updates', 'docker', '--json'])).out, /"status": ?"open-problem"[^]*"kind": ?"failure"/);
 });
 

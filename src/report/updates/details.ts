@@ -55,7 +55,6 @@ function listFacts({
 }: AssessedRow): readonly (readonly [string, RichText])[] {
   const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const worsening = problems.some(({ kind }) => isWorsening(kind)) ? undefined : row.worsening;
-  const neverPatched = problems.length === 0 ? 'not by proxroll' : 'no successful update on record';
   const supportEndsOn = release?.supportEndsOn;
   const restartReasons = reading?.restartReasons.known === true ? reading.restartReasons.value : [];
   const leftOut = reading?.updates.flatMap(({ name, skippedByConfig }) => (skippedByConfig ? name : [])) ?? [];
@@ -85,7 +84,7 @@ function listFacts({
     ['not selected', leftOut.join(', ')],
     ['inspected', reading === undefined ? 'never' : formatDateTime(reading.readAtMs)],
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
-    ['last patched', lastPatchedAtMs === undefined ? neverPatched : formatDateTime(lastPatchedAtMs)],
+    ['last patched', lastPatchedAtMs === undefined ? 'no successful update on record' : formatDateTime(lastPatchedAtMs)],
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['next run', skipReason === undefined ? included : rich`skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
