@@ -204,7 +204,7 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
     {
       ...kept,
       ...(name === getRunSnapshotName(context.state().run)
-        ? omitUndefined({ evidence: describeProtectedServer(step, context) ?? describeAge(step, context) })
+        ? omitUndefined({ evidence: describeOwnersChoice(step, context) ?? describeAge(step, context) })
         : { headline: `${kept.headline} (from an earlier run)` }),
       preconditions: listRollbackPreconditions(name, facts),
       advice: rich`to roll back and discard everything written since${formatSnapshotTime(step, name, context)}: ${formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: name })}; or to do that by hand${describeLostSnapshots(name, facts)}, run ${back}`,
@@ -244,8 +244,10 @@ function formatSnapshotTime(step: MachineStep, name: string, context: RunContext
   return atMs === undefined ? '' : ` ${formatZonedDateTime(atMs)}`;
 }
 
-function describeProtectedServer(step: MachineStep, context: RunContext): string | undefined {
-  const server = allowsAutomaticRollback(getPlannedSettings(step, context).snapshot) ? findProtectedDataServer(step, context) : undefined;
+function describeOwnersChoice(step: MachineStep, context: RunContext): string | undefined {
+  const { snapshot } = getPlannedSettings(step, context);
+  if (snapshot === 'keep') return 'snapshot: keep leaves the rollback to you';
+  const server = allowsAutomaticRollback(snapshot) ? findProtectedDataServer(step, context) : undefined;
   return server && `the guest runs a ${server}, so its rollback is left to you`;
 }
 
