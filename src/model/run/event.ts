@@ -325,6 +325,8 @@ export type RunEvent =
       readonly isPlanChange?: true;
       /** True if the warning is about a slow drain. Its advice holds only while the run waits for that. */
       readonly isDelay?: true;
+      /** True if the warning is about what the machine has lost in an earlier run. */
+      readonly isEarlierDamage?: true;
       /** True if the machine is neither healthy nor broken, so that it keeps both its update and its copy. */
       readonly isDoubt?: true;
       /** The storage, as `NODE/STORAGE`, whose fault is the reason for that doubt. */

@@ -20,5 +20,11 @@ export async function warnOfEarlierDamage(step: MachineStep, { lists }: MachineO
   if (regressions.length === 0) return;
   const headline = `it has not recovered from its failed update in run ${stored.run}: ${regressions.join('; ')}`;
   if (context.state().warnings.some((warning) => warning.subject === step.node && warning.headline === headline)) return;
-  await context.record({ type: 'warned', subject: step.node, headline, advice: rich`see how to repair it: ${cmd`proxroll status`}` });
+  await context.record({
+    type: 'warned',
+    subject: step.node,
+    headline,
+    advice: rich`see how to repair it: ${cmd`proxroll status`}`,
+    isEarlierDamage: true,
+  });
 }
