@@ -88,6 +88,7 @@ test('an error arrives once mail works again, and has its commands on their own 
     'apps could not be updated (reminder after 7 days)',
   ]);
   for (const { text, html } of mails) {
+    assert.match(text, /The update command failed .* It passed its verification afterwards\./);
     assert.match(text, /:\n {4}proxroll (report \S+|status)\n/);
     assert.doesNotMatch(text, /\S +pct (rollback|delsnapshot)/);
     assert.match(html, /<pre [^>]+>proxroll (report \S+|status)<\/pre>/);

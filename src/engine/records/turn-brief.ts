@@ -7,6 +7,7 @@ import type { Cause, CauseCode } from '../../model/run/cause.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
+import { findDoubt } from '../turns/remaining-work.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { findNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
@@ -26,10 +27,17 @@ export function buildTurnBrief(notes: readonly Cause[], title: string, state: Ru
       setback: advised === first || advised?.code === 'turn.undone' ? undefined : advised?.headline,
       wasFoundDown: notes.some(({ code }) => downCodes.includes(code)) || undefined,
       isUnchanged: judgeTurn(title, state) === 'failed-unchanged' || undefined,
+      wasVerified: wasVerifiedAfterFailure(title, state) || undefined,
       isUpdateCleared: state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false) || undefined,
       rollback: findRollback(title, state),
     } as const),
   };
+}
+
+/** A node's turn also counts as `failed` if only its reboot and its verification are left. */
+function wasVerifiedAfterFailure(title: string, state: RunState): boolean {
+  const isNode = state.nodesDone.some(({ node, stage }) => node === title && stage === undefined);
+  return !isNode && state.guestRollback === undefined && judgeTurn(title, state) === 'failed' && findDoubt(title, state) === undefined;
 }
 
 /** The obstacle matters to the owner, and the reasons for the reboot do not. */

@@ -21,6 +21,8 @@ const turnBriefSchema = z.object({
   wasFoundDown: z.literal(true).optional(),
   /** True if the turn has failed before its first change. */
   isUnchanged: z.literal(true).optional(),
+  /** True if the machine has kept a failed update, and has then passed its verification. */
+  wasVerified: z.literal(true).optional(),
   /** True if the turn has shown that the update was not the cause. */
   isUpdateCleared: z.literal(true).optional(),
   /** True if nothing has failed, but a person has taken the update back. */

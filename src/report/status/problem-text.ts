@@ -144,6 +144,7 @@ function describeConsequence({ kind, evidence, isUnconfirmed, facts = {} }: Mach
   if (rollback !== undefined)
     return `its changes ${formatPastPeriod(rollback.fromMs, rollback.toMs, nowMs)} were ${savedUntilMs === undefined ? 'lost' : saved}`;
   if (isUnconfirmed === true) return setback ?? 'it has not been checked since, so see whether it works';
+  if (setback === undefined && facts.wasVerified === true && facts.isUnverified !== true) return 'it passed its verification afterwards';
   const isNews = kind === 'damage' && evidence !== undefined && code !== 'rejoin.deadline' && facts.state !== 'failed-later';
   return setback ?? (isNews ? `the last check found that ${quote(evidence)}` : undefined);
 }
