@@ -49,6 +49,8 @@ export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   /** If this alert has ended, the label of the most serious problem that its machine still has. */
   readonly remaining?: string;
   readonly remainingProblem?: MachineProblem;
+  /** If this alert has ended, the reason why runs now leave its machine out. */
+  readonly whyLeftOut?: string | undefined;
 };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 

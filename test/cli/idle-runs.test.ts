@@ -23,16 +23,16 @@ async function createSite(config = '', patch = '{ type:ct: true }') {
   const sent: string[] = [];
   program.onTold = (_receiver, message) => void sent.push(getHeadline(message));
   /** Returns the headlines of that night's messages. */
-  const runNight = async (): Promise<readonly string[]> => {
+  const runNight = async (exit: number = Exit.ok): Promise<readonly string[]> => {
     await program.clock.pass(dayMs);
-    assert.equal(await program.runs(), Exit.ok, program.log);
+    assert.equal(await program.runs(), exit, program.log);
     return sent.splice(0);
   };
   const publishUpdate = (vmid: number): void => {
     const { apt } = program.world.guest(vmid).inside ?? assert.fail();
     apt.pending.push(toSimPendingPackage({ name: 'nano', from: '8.4-1', to: '8.4-2' }, apt.installed));
   };
-  return { program, runNight, publishUpdate };
+  return { program, runNight, publishUpdate, sent };
 }
 
 test('sends nothing for a scheduled run with nothing to do, but reports a manual one', async () => {
@@ -58,6 +58,31 @@ test('reports a lasting fault once a week, and a new, ended or returning one at 
   assert.deepEqual(await runNight(), ['docs is no longer being skipped']);
   rename(111, 'docs');
   assert.equal((await runNight()).length, 1);
+});
+
+test('says that a skipped guest is left out once it is stopped or excluded', async () => {
+  const { program, runNight, publishUpdate } = await createSite('', '{ 110: shop, 111: wiki }');
+  for (const vmid of [110, 111]) {
+    publishUpdate(vmid);
+    program.world.guest(vmid).lock = 'disk';
+  }
+  assert.deepEqual(await runNight(Exit.incomplete), ['Work on 2 guests has started', 'shop was not patched']);
+  program.world.guest(111).status = 'stopped';
+  assert.deepEqual(await runNight(Exit.incomplete), [
+    'wiki is now left out, because the guest is stopped, and only running guests are patched',
+  ]);
+  program.config = program.config.replace('110: shop', '110: false');
+  assert.deepEqual(await runNight(), ['shop is now left out, because its schedule no longer selects it']);
+});
+
+test('says that a skipped guest is left out if a refresh finds it excluded', async () => {
+  const { program, runNight, publishUpdate, sent } = await createSite('', '{ 110: shop }');
+  publishUpdate(110);
+  program.world.guest(110).lock = 'disk';
+  await runNight(Exit.incomplete);
+  program.config = program.config.replace('110: shop', '110: false');
+  await program.calls(['updates', '--refresh']);
+  assert.deepEqual(sent, ['shop is now left out, because it is excluded from patching']);
 });
 
 test('does not repeat the warning of a run that has patched something', async () => {

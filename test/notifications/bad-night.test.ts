@@ -193,7 +193,7 @@ test('a later result is no all-clear, and says that it has not checked an earlie
   await site.program.calls(['run', 'docker', '--yes']);
   await site.program.ends();
   const { mail } = readLastMessage(site);
-  assert.match(mail, /^docker was patched, but an earlier problem is still open /);
+  assert.match(mail, /^docker was patched, but pihole still has a problem /);
   assert.match(mail, /Still open from before: pihole was not patched\. The root file system is .* That is from an earlier check/);
 });
 
@@ -267,7 +267,7 @@ test('the end of one problem explains the one that remains', () => {
     key: `${alert.subject}/unpatched`,
   }));
   const { mail } = readLastMessage({ messages: [{ ...emptyResult, plain: describeResolution(ended, 0) }] });
-  assert.match(mail, /^pi is no longer being skipped, but an earlier problem is still open /);
+  assert.match(mail, /^pi is no longer being skipped, but nas still has a problem /);
   assert.match(mail, /Still open from before: nas has a broken package repository\. Its key has expired\. Renew it\./);
 });
 

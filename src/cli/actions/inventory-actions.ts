@@ -74,10 +74,12 @@ export function createInventoryActions(
     await recheckUpdatedMachines(runtime, cluster);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
-    listener.onProblemsReviewed?.(cluster);
-    await listener.waitForPending();
     const previous = await readInventory(store);
-    const saved = await saveRefreshedInventory(runtime.ports, inventory);
+    // The messages read the inventory, but must also go out if a full disk keeps it from being saved.
+    const saved = await saveRefreshedInventory(runtime.ports, inventory).finally(() => {
+      listener.onProblemsReviewed?.(cluster);
+      return listener.waitForPending();
+    });
     // An unfinished run knows its machines by the names in its plan.
     if (previous.known && reason === undefined && paused.length === 0) await expireMachineFiles(store, previous.value, saved);
     return reason && `the package lists were not refreshed, because ${reason}`;

@@ -1,9 +1,10 @@
 /** Lays out a message's paragraphs: all of them for a mail, and as many as fit for a push. */
+import { parseGuestTitle } from '../guests/guest-title.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
 import { separateDestructiveCommands } from '../text/advice-parts.ts';
 import { continuesAction, type AdviceStep } from '../text/advice-steps.ts';
 import { isDestructiveCommand } from '../text/destructive-commands.ts';
-import { pluralize } from '../text/format.ts';
+import { formatList, pluralize } from '../text/format.ts';
 import type { TextPart } from '../text/rich-text.ts';
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { formatNotificationSubject, hasReport, type NotificationMessage } from './message.ts';
@@ -13,7 +14,7 @@ import { needsAttention, sortParagraphs, type Paragraph, type Statement } from '
 const maxPushWords = 60;
 /** A sentence that quotes a program's output can have any length. */
 const maxSentenceWords = 25;
-const openProblemNote = ', but an earlier problem is still open';
+const maxNamesInSubject = 2;
 
 export interface MailBlock {
   /** It is empty if the subject has said it. */
@@ -24,8 +25,18 @@ export interface MailBlock {
 
 export function getHeadline({ plain = [], outcome }: Pick<NotificationMessage, 'plain' | 'outcome'>): string {
   const [first] = sortParagraphs(plain);
-  const hidesProblem = first?.level === 'success' && !first.headline.includes(', but ') && plain.some(({ level }) => level === 'known');
-  return `${limitWords(first?.headline ?? outcome)}${hidesProblem ? openProblemNote : ''}`;
+  const isGoodNews = first?.level === 'success' && !first.headline.includes(', but ');
+  return `${limitWords(first?.headline ?? outcome)}${isGoodNews ? formatOpenProblemNote(plain) : ''}`;
+}
+
+/** Without a name, a reader would take the problem for one of the machine that the good news is about. */
+function formatOpenProblemNote(paragraphs: readonly Paragraph[]): string {
+  const known = paragraphs.filter(({ level }) => level === 'known');
+  if (known.length === 0) return '';
+  if (known.some(({ machines = [] }) => machines.length === 0)) return ', but an earlier problem is still open';
+  const names = [...new Set(known.flatMap(({ machines = [] }) => machines))].map((title) => parseGuestTitle(title)?.name ?? title);
+  const subject = names.length > maxNamesInSubject ? pluralize(names.length, 'machine') : formatList(names);
+  return `, but ${subject} still ${names.length === 1 ? 'has a problem' : 'have problems'}`;
 }
 
 function limitWords(sentence: string): string {
@@ -35,7 +46,9 @@ function limitWords(sentence: string): string {
 
 export function listMailBlocks(message: NotificationMessage): readonly MailBlock[] {
   const toBlock = ({ headline, details = [], advice = [] }: Statement, isEmphasized: boolean): MailBlock => ({
-    lead: [headline, `${headline}${openProblemNote}`].includes(getHeadline(message)) ? '' : toSingleLine(`${headline}.`),
+    lead: [headline, `${headline}${formatOpenProblemNote(message.plain ?? [])}`].includes(getHeadline(message))
+      ? ''
+      : toSingleLine(`${headline}.`),
     isEmphasized,
     parts: toParts(details, advice),
   });

@@ -25,6 +25,8 @@ export const paragraphSchema = statementSchema.extend({
   level: z.enum(paragraphLevels),
   /** The titles of the machines that it is about. */
   machines: z.array(z.string()).readonly().optional(),
+  /** True if it repeats what an earlier message has said. */
+  isEarlier: z.literal(true).optional(),
   /** It replaces the headline in the body of a mail, for example to name all the machines that the headline only counts. */
   fullHeadline: z.string().optional(),
   /** What a mail says about single machines of a group. */

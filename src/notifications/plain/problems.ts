@@ -105,14 +105,11 @@ function waitsForNextRun({ advice = [] }: MachineStatement): boolean {
   return advice.some(({ command = '' }) => /^proxroll run\b.* --now$/.test(command));
 }
 
-function markAsEarlier(
-  prefix: string,
-  level: ParagraphLevel,
-  { headline, fullHeadline, machines: _machines, ...rest }: Paragraph,
-): Paragraph {
+function markAsEarlier(prefix: string, level: ParagraphLevel, { headline, fullHeadline, ...rest }: Paragraph): Paragraph {
   return {
     ...rest,
     level,
+    isEarlier: true,
     headline: `${prefix} ${headline}`,
     ...(fullHeadline === undefined ? {} : { fullHeadline: `${prefix} ${fullHeadline}` }),
   };
@@ -172,27 +169,31 @@ const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {
   const firstSchedule = ended.find(({ source }) => source !== 'machine')?.subject;
   return groupStatements(
-    groupBy(ended, ({ subject }) => subject).map(([{ source, subject, key, remaining, remainingProblem }]): MachineStatement => {
-      if (source !== 'machine')
+    groupBy(ended, ({ subject }) => subject).map(
+      ([{ source, subject, key, remaining, remainingProblem, whyLeftOut }]): MachineStatement => {
+        if (source !== 'machine')
+          return {
+            machine: subject === firstSchedule ? capitalize(subject) : subject,
+            level: 'success',
+            predicates: ['is no longer blocked', 'are no longer blocked'],
+          };
+        const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
+        const leftOut = [`is now left out, because ${whyLeftOut}`, `are now left out, because ${whyLeftOut}`] as const;
+        const ending = kind === 'unpatched' && whyLeftOut !== undefined ? leftOut : kind && endings[kind];
+        const [one, many] = ending ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
+        if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
+        const condition =
+          remainingProblem === undefined
+            ? `still has a problem (${remaining})`
+            : describeProblem(remainingProblem, remainingProblem.sinceMs).condition;
         return {
-          machine: subject === firstSchedule ? capitalize(subject) : subject,
+          machine: subject,
           level: 'success',
-          predicates: ['is no longer blocked', 'are no longer blocked'],
+          predicates: [`${one}, but ${condition}`, `${many}, but ${toPlural(condition)}`],
+          advice: remainingProblem === undefined ? statusAdvice : [],
         };
-      const kind = problemKinds.find((other) => key.endsWith(`/${other}`));
-      const [one, many] = (kind && endings[kind]) ?? ['no longer has an overdue security fix', 'no longer have an overdue security fix'];
-      if (remaining === undefined) return { machine: subject, level: 'success', predicates: [one, many] };
-      const condition =
-        remainingProblem === undefined
-          ? `still has a problem (${remaining})`
-          : describeProblem(remainingProblem, remainingProblem.sinceMs).condition;
-      return {
-        machine: subject,
-        level: 'success',
-        predicates: [`${one}, but ${condition}`, `${many}, but ${toPlural(condition)}`],
-        advice: remainingProblem === undefined ? statusAdvice : [],
-      };
-    }),
+      },
+    ),
   );
 }
 

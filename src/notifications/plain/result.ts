@@ -59,7 +59,7 @@ export function describeResult(
     ]),
     ...describeUnlocks(state),
     ...(state.handover === undefined ? describeChangesLeft(state) : []),
-    ...describeWarnings(state, explained, stops).filter((warning) => !repeatsDamage(warning, earlier)),
+    ...describeWarnings(omitRepeatedDamage(state, earlier), explained, stops),
     ...describeFinalCheck(state),
   ];
   const mentioned = findings.flatMap(({ machines = [] }) => machines);
@@ -88,19 +88,19 @@ export function emphasizeNews(
   ]);
   const staysImportant = ({ level, machines = [] }: Paragraph): boolean =>
     level === 'urgent' || machines.some((one) => unfinished.has(one));
-  const known = paragraphs.filter((one) => needsAttention(one) && one.machines?.some((machine) => news.includes(machine)) === false);
+  const known = paragraphs.filter(
+    (one) => needsAttention(one) && one.isEarlier !== true && one.machines?.some((machine) => news.includes(machine)) === false,
+  );
   return [
     ...paragraphs.filter((one) => !known.includes(one)),
     ...known.map((one): Paragraph => ({ ...one, level: staysImportant(one) ? 'important' : 'known' })),
   ];
 }
 
-/** A warning that only points to `proxroll status` adds nothing to the description of its machine's damage. */
-function repeatsDamage({ machines = [], advice = [] }: Paragraph, problems: readonly MachineProblem[]): boolean {
-  return (
-    advice[0]?.command === 'proxroll status' &&
-    machines.every((title) => problems.some(({ machine, kind }) => machine === title && kind === 'damage'))
-  );
+/** Such a warning adds nothing to the description of its machine's open problem. */
+function omitRepeatedDamage(state: RunState, problems: readonly MachineProblem[]): RunState {
+  const damaged = new Set(problems.flatMap(({ machine, kind }) => (kind === 'damage' ? machine : [])));
+  return { ...state, warnings: state.warnings.filter(({ subject, isEarlierDamage }) => isEarlierDamage !== true || !damaged.has(subject)) };
 }
 
 /** Such an obstacle, like an offline node, matters more than the missed updates, and often explains the guests' skips too. */

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { readJsonFile } from '../../../engine/state-files/json-file.ts';
 import { notificationKinds, notificationSeverities, type Alarm } from '../../../model/notifications/message.ts';
+import { markExcluded } from '../../../notifications/left-out-machines.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import {
   alertStateSchema,
@@ -16,6 +17,7 @@ import {
 } from '../../../notifications/news-and-reminders.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
+import { readInventory } from '../../../engine/inventory/inventory-file.ts';
 import { addMissingFixes } from '../../../model/inventory/missing-fixes.ts';
 import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
@@ -99,7 +101,8 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
           { ...observation, current: all, covers: (alert) => (alert.source === 'machine' ? !defersEnds : covers(alert)) },
           clock.now(),
         );
-        changes = found;
+        const inventory = found.ended.length === 0 ? undefined : await readInventory(store).catch(fallBackTo(undefined));
+        changes = { ...found, ended: markExcluded(found.ended, inventory?.known === true ? inventory.value.rows : []) };
         // Losing this write only repeats a message.
         if (before.alerts.length + state.alerts.length > 0) await store.write(alertsPath, `${JSON.stringify(state)}\n`, 'passing');
       };

@@ -12,6 +12,7 @@ import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { defaultScheduleName, getScheduleName } from '../../../model/schedules/run-schedule.ts';
 import { addEndedAlerts, buildAlertNotifications } from '../../../notifications/alert-messages.ts';
 import type { Alert, AlertChanges, AlertObservation } from '../../../notifications/news-and-reminders.ts';
+import { markLeftOutByRun } from '../../../notifications/left-out-machines.ts';
 import type { UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { AlarmLog, MachineConditions } from './alarm-log.ts';
@@ -147,7 +148,8 @@ export function createNewsFilter({
     },
     filterResult: async (message, state, delivery) => {
       const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
-      const changes = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
+      const found = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
+      const changes = { ...found, ended: markLeftOutByRun(found.ended, state) };
       // Its turns have left nothing, so the result of a run that has missed a start would otherwise read like an all-clear.
       const addsProblems = state.hasMissedStart === true && delivery !== 'unfiltered';
       const isShown = ({ run, source }: Alert): boolean =>

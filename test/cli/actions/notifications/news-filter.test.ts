@@ -125,8 +125,8 @@ class Site {
 }
 
 const [routine, info, error] = [['routine info: outcome'], ['info: outcome'], ['error: outcome']];
-const routineWithProblem = ['routine info: outcome, but an earlier problem is still open'];
-const infoWithProblem = ['info: outcome, but an earlier problem is still open'];
+const routineWithProblem = ['routine info: outcome, but wiki and nas still have problems'];
+const infoWithProblem = ['info: outcome, but wiki and nas still have problems'];
 const unchanged = { packages: 0, left: ['work remains'] };
 const obstacle = { headline: 'it is stuck', evidence: '', advice: '' };
 const nodeTurn = { node: 'pve2', packages: 0, rebooted: false, left: [], atMs: 0 };
@@ -147,7 +147,7 @@ const knownFailureCases: readonly (readonly [string, Partial<RunState>, readonly
   ['a restarted daemon', withTurn({ ...unchanged, restartedCephDaemons: 1 }), routineWithProblem],
   ['a restarted guest', withTurn({ ...unchanged, rebooted: true }), routineWithProblem],
   ['other completed work', withTurn({ packages: 0 }), routineWithProblem],
-  ["a node's turn", { nodesDone: [{ ...nodeTurn, failed: true }] }, routineWithProblem],
+  ["a node's turn", { nodesDone: [{ ...nodeTurn, failed: true }] }, ['routine info: outcome, but 3 machines still have problems']],
   ['a rebooted node', { nodesDone: [...withTurn(unchanged).nodesDone, { ...nodeTurn, rebooted: true }] }, infoWithProblem],
   ['a monthly success', { ...withTurn(), schedule: monthly }, infoWithProblem],
 ];
@@ -220,8 +220,8 @@ test('warns once of a waiting restart, until it has happened', async () => {
   assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
   assert.deepEqual(await site.finish(withSkip({ onlyNeedsRestart: true })), []);
   const warnings = [{ subject: wiki, headline: 'the old program still runs', advice: '', atMs: 2, isRestartDue: true }] as const;
-  assert.deepEqual(await site.finish({ ...install('libxml2'), warnings }), routineWithProblem);
-  assert.deepEqual(await site.finish({ ...install('libc6'), schedule: monthly }), infoWithProblem);
+  assert.deepEqual(await site.finish({ ...install('libxml2'), warnings }), ['routine info: outcome, but wiki still has a problem']);
+  assert.deepEqual(await site.finish({ ...install('libc6'), schedule: monthly }), ['info: outcome, but wiki still has a problem']);
   await site.finish(withSkip({ upToDate: true }));
   assert.deepEqual(await site.finish(install('libssl')), ['warning: wiki has work left']);
 });
