@@ -33,7 +33,7 @@
 # What differs for individual nodes, such as `pve2: {reboot: never}`. Nodes that are not listed are patched too.
 # `reboot`, `upgrade` (`full` or `security`), `reboot_by` and `ssh_port` override the top-level keys. With
 # `reboot: never`, a guest that cannot leave the node does not block the run: the node is patched in place, or
-# left out if its packages need a drain, and only `proxroll run --reboot-only --node pve2` reboots it. `unlock`
+# left out if its packages need a drain, and only `proxroll run --reboot-only pve2` reboots it. `unlock`
 # (`manual` or `automatic`) allows reboots after which an encrypted disk needs its passphrase. `patch: false`:
 # the node is neither patched nor rebooted. It still counts for quorum, and may be switched off if the others
 # keep quorum during each reboot. `receive_guests: false`: it gets no guests of other nodes, but its own return.
