@@ -32,7 +32,8 @@ import { listAcceptedIds } from '../../../model/run/acceptance.ts';
 import { assertWindowOpen } from '../../../engine/time-budget/time-left.ts';
 import {
   findKernelFaultPause,
-  findWorsenedNodePause,
+  checkPatchedNodes,
+  type PatchedNodesVerdict,
   listWorsenedNodeFindings,
   readStoragesOfPatchedNodes,
 } from './verify/patched-nodes.ts';
@@ -215,7 +216,7 @@ export function repeatNodeChecks({ node }: Pick<Step, 'node'>, context: RunConte
   return waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(context.runtime.config.deadlines.drain));
 }
 
-/** The step condition that no patched node has got worse. A verdict costs several commands, so it is used for some seconds. */
+/** The step condition that no patched node has got worse. A verdict costs several commands, so a complete one is used for some seconds. */
 export async function findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, context: RunContext): Promise<Obstacle | undefined> {
   const { node } = step;
   const { perRun } = context;
@@ -223,8 +224,10 @@ export async function findUnhealthyNode(step: Pick<Step, 'node' | 'kind'>, conte
   // A half-installed node is completed even if another one has got worse. The checks before its reboot still hold it back.
   if (hasHalfInstalledPackages(node, context.getClusterState())) return undefined;
   if (perRun.otherNodes?.node !== node || clock.elapsed() - perRun.otherNodes.atMs > minPollIntervalMs) {
-    const found = await (beginsTurn(step, context) ? checkOtherNodes(node, context) : findWorsenedNodePause('disruption', node, context));
-    perRun.otherNodes = { node, pause: found, atMs: clock.elapsed() };
+    const found: PatchedNodesVerdict = beginsTurn(step, context)
+      ? { pause: await checkOtherNodes(node, context) }
+      : await checkPatchedNodes('disruption', node, context);
+    perRun.otherNodes = { node, pause: found.pause, atMs: found.isPartial === true ? -Infinity : clock.elapsed() };
   }
   const { pause } = perRun.otherNodes;
   if (pause === undefined) return undefined;

@@ -13,7 +13,7 @@ import { refreshClusterState } from '../../discovery/refresh.ts';
 import { findHaNode } from '../../guest-decisions/drain/ha-evacuation.ts';
 import { describeUnfitNode } from '../../guest-decisions/return/return-hold.ts';
 import type { Observation } from '../../guest-decisions/situation.ts';
-import { findWorsenedNodePause } from '../verify/patched-nodes.ts';
+import { checkPatchedNodes } from '../verify/patched-nodes.ts';
 
 /**
  * Holds back the end of a turn's HA maintenance after a request to pause, and outside the windows if it would restart containers.
@@ -72,7 +72,7 @@ export function createNodeHealthReader(context: RunContext): (node: string) => P
     const rejoin = context.state().steps.get(buildNodeStepId(node, 'rejoin'));
     if (rejoin?.status === 'done' && measureAge(readTimeline(context), rejoin.endedAtMs).ms < verdictMaxAgeMs) return undefined;
     if (last === undefined || clock.elapsed() - last.atMs >= verdictMaxAgeMs)
-      last = { pause: await findWorsenedNodePause('return', node, context), atMs: clock.elapsed() };
+      last = { pause: (await checkPatchedNodes('return', node, context)).pause, atMs: clock.elapsed() };
     return last.pause;
   };
 }

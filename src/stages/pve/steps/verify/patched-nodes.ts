@@ -243,29 +243,33 @@ async function readPatchedNodes(context: RunContext): Promise<readonly PatchedNo
   return listPatchedNodes(await readRecordedTrials(context.runtime.ports.store), context);
 }
 
+export interface PatchedNodesVerdict {
+  readonly pause: PauseError | undefined;
+  /** True if a node was left out as offline. The local node may only have been cut off for a moment. */
+  readonly isPartial?: boolean;
+}
+
 /**
  * Observes patched nodes, and returns a pause if one has got worse since it rejoined. It does not wait.
  *
  * @param purpose - A `return` of guests depends on `node` itself, and a `disruption` of `node` on all others that are online.
  */
-export async function findWorsenedNodePause(
-  purpose: 'return' | 'disruption',
-  node: string,
-  context: RunContext,
-): Promise<PauseError | undefined> {
+export async function checkPatchedNodes(purpose: 'return' | 'disruption', node: string, context: RunContext): Promise<PatchedNodesVerdict> {
   const isReturn = purpose === 'return';
   const patched = (await readPatchedNodes(context)).filter((other) => (other.node === node) === isReturn);
   const halfUpgraded = isReturn && patched.length === 0 ? findHalfUpgradedNode(node, context) : undefined;
-  const judged = (await observeNodes(halfUpgraded === undefined ? patched : [halfUpgraded], context))
+  const all = await observeNodes(halfUpgraded === undefined ? patched : [halfUpgraded], context);
+  const judged = all
     .filter(({ observed }) => isReturn || observed.membership !== 'offline' || observed.host.known)
     // A guest that has just been started may be a storage server that is still booting.
     .map((one) => judge(one, one.observed, context.getClusterState(), context, isReturn ? { hasStoppedGuests: true } : {}));
   // A return restores service, so what cannot be read is left to the next node's turn, or to the end of the run.
   const findings = listRepairableFindings(judged, context).filter(({ severity }) => !isReturn || severity !== 'unknown');
-  if (findings.length > 0) return createBlockedPause(applyAcceptances(findings, [], 'resume'));
+  if (findings.length > 0) return { pause: createBlockedPause(applyAcceptances(findings, [], 'resume')) };
   // Its kernel is not on trial yet.
-  if (halfUpgraded !== undefined) return undefined;
-  return findKernelErrorPause(judged, isReturn ? 'no more guests return to it' : `${node} has to wait`, context);
+  if (halfUpgraded !== undefined) return { pause: undefined };
+  const pause = await findKernelErrorPause(judged, isReturn ? 'no more guests return to it' : `${node} has to wait`, context);
+  return { pause, isPartial: judged.length < all.length };
 }
 
 /** A cancellation returns guests to such a node without its `rejoin` step. A power cut may have rebooted it. */
