@@ -139,12 +139,22 @@ export function checkNoBackupLockLeft(history: RunHistory): string | undefined {
     const isFinal = hasEnded && position === journal.length - 1;
     for (const guest of guests) {
       const reportedText = listStatementsAbout(guest, journal.slice(0, position + 1));
+      const isLeftoverJudged = isFinal && !hasFailedToStartAfterPowerCut(guest, facts);
       const what =
-        findUnexcusedLock(guest, facts.slice(0, at), reportedText) ?? (isFinal ? findSnapshotLeftover(guest, reportedText) : undefined);
+        findUnexcusedLock(guest, facts.slice(0, at), reportedText) ??
+        (isLeftoverJudged ? findSnapshotLeftover(guest, reportedText) : undefined);
       if (what !== undefined) return `${formatGuestTitle(guest)} ${what} when the run ${hasEnded ? 'ends' : 'pauses'}`;
     }
   }
   return undefined;
+}
+
+/** The repair deletes the snapshot only after the start. The next backup removes it. */
+function hasFailedToStartAfterPowerCut({ vmid, up, lock }: SimGuest, facts: RunHistory['facts']): boolean {
+  const cut = facts.findIndex(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid && event.cause === 'power-loss');
+  return (
+    !up && lock === undefined && cut !== -1 && facts.slice(cut).some(({ event }) => event.type === 'guest.refused' && event.vmid === vmid)
+  );
 }
 
 function listStatementsAbout(guest: SimGuest, journal: RunHistory['journal']): string {

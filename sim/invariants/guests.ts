@@ -5,8 +5,11 @@ import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOpera
 import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
 import { isListedForPatching, readGuestPolicy, readGuestPolicyAt } from './configuration.ts';
 
-/** These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`. */
-const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator', 'crash'];
+/**
+ * These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`, and
+ * `checkPoolsNotFilled` who has filled a storage.
+ */
+const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator', 'crash', 'storage-full'];
 
 export function checkGuestsKeptRunning(history: RunHistory): string | undefined {
   const { facts, journal, world, config } = history;
@@ -86,8 +89,8 @@ export function isGuestArrival(event: WorldEvent, vmid: number, node: string): b
 }
 
 /**
- * Returns whether the guest stopped because it arrived on a node that had already been told to reboot. The run could not have
- * known about it.
+ * Returns whether the guest stopped because it arrived on a node that had already been told to reboot, or was created there
+ * while that order was on its way. The run could not have known about it.
  */
 export function arrivedAfterRebootOrder(vmid: number, facts: RunHistory['facts']): boolean {
   const stopped = facts.filter(({ event }) => event.type === 'guest.stopped' && event.vmid === vmid).at(-1);
@@ -96,7 +99,11 @@ export function arrivedAfterRebootOrder(vmid: number, facts: RunHistory['facts']
   const order = facts
     .filter(({ event, index }) => index < stopped.index && event.type === 'node.asked-to-reboot' && event.node === node)
     .at(-1);
-  return order?.event.type === 'node.asked-to-reboot' && !order.event.guests.includes(vmid) && nodeDownCauses.includes(stopped.event.cause);
+  if (order?.event.type !== 'node.asked-to-reboot' || !nodeDownCauses.includes(stopped.event.cause)) return false;
+  return (
+    !order.event.guests.includes(vmid) ||
+    happenedJustBefore(facts, order.index, raceWindowMs, (event) => getFaultEffect(event, 'brings-guest')?.vmid === vmid)
+  );
 }
 
 /** A guest may be stopped forcibly only if it is then rolled back, which discards its state anyway. */

@@ -45,9 +45,12 @@ const displacingEffects: readonly string[] = [
 
 /** Reports an obstacle that the run must have made for itself, because it appeared after the start and no fault has moved a guest. */
 export function listSelfMadeObstacles(attempts: readonly AdviceAttempt[], { log }: World): readonly string[] {
+  // The HA manager takes a guest that fails to start to another node.
+  const refused = new Set(log.entries.flatMap(({ event }) => (event.type === 'guest.refused' ? event.vmid : [])));
   const isExplained = log.entries.some(
     ({ event }) =>
       (event.type === 'node.down' && event.how !== 'reboot') ||
+      (event.type === 'ha.move' && event.request === undefined && refused.has(event.vmid)) ||
       (event.type === 'fault' && displacingEffects.includes(event.effect?.kind ?? '')),
   );
   const firstMoveMs = log.entries.find(({ event }) => event.type === 'guest.moved')?.atMs ?? Number.POSITIVE_INFINITY;

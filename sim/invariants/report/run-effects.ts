@@ -51,10 +51,13 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
   const caused = new Set<string>();
   const happened = new Set<string>();
   const downAtStart = new Set<string>();
+  const nameGuest = (vmid: number): string => `${record.world.spec.guests?.[vmid]?.kind === 'lxc' ? 'ct' : 'vm'} ${vmid}`;
   for (const { event, index } of facts.slice(0, span.to)) {
     // A guest that is deleted stops running without a `guest.stopped` event.
     const deleted = index < span.from ? undefined : getFaultEffect(event, 'deletes-guest')?.vmid;
-    if (deleted !== undefined) happened.add(`${record.world.spec.guests?.[deleted]?.kind === 'lxc' ? 'ct' : 'vm'} ${deleted}`);
+    if (deleted !== undefined) happened.add(nameGuest(deleted));
+    const moved = index < span.from ? undefined : getFaultEffect(event, 'moves-guest')?.vmid;
+    if (moved !== undefined && wasLeftToStop(moved, index, record)) happened.add(nameGuest(moved));
     if (event.type !== 'guest.stopped' && event.type !== 'guest.runs') continue;
     const { vmid } = event;
     const guest = event.title.replace(/ \(.*/, '');
@@ -89,6 +92,13 @@ function listInterruptions(record: WorldRecord, span: RunSpan): RunEffects['inte
     if (isCaused) caused.add(guest);
   }
   return { caused, happened: new Set([...happened, ...downAtStart]) };
+}
+
+/** The report takes such a guest to have gone down with its node, even if a person has moved it away first. */
+function wasLeftToStop(vmid: number, index: number, { journal }: WorldRecord): boolean {
+  return journal.some(
+    ({ at, event }) => at <= index && event.type === 'change.made' && event.change.kind === 'guest-left' && event.change.vmid === vmid,
+  );
 }
 
 function listReboots(record: WorldRecord, span: RunSpan): RunEffects['reboots'] {
