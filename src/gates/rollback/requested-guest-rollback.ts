@@ -19,10 +19,10 @@ export interface PastGuestTurn {
 export type SnapshotChoice =
   | ({ readonly kind: 'chosen'; readonly copy: RollbackSnapshot } & Pick<GuestRollback, 'runs' | 'updates'>)
   /** @param others - The snapshots that can be named instead. */
-  | { readonly kind: 'none' | 'already-rolled-back' | 'ambiguous'; readonly others: readonly RollbackSnapshot[] };
+  | { readonly kind: 'none' | 'already-rolled-back' | 'ambiguous' | 'only-older'; readonly others: readonly RollbackSnapshot[] };
 
 /**
- * A repeated command never goes further back, unless it names the snapshot. Both lists begin with the oldest.
+ * The command never goes back further than the last update, unless it names the snapshot. Both lists begin with the oldest.
  *
  * @param held - The copies from before the guest's open problems. A newer snapshot has the problem too, but an older one may discard
  * months of data, so the person must choose.
@@ -43,6 +43,7 @@ export function chooseRollbackSnapshot(
   if (named === undefined && others.slice(0, -1).some((one) => held.includes(one))) return { kind: 'ambiguous', others };
   const copy = named === undefined ? others.at(-1) : others.find(({ name }) => name === named);
   if (copy === undefined) return { kind: 'none', others };
+  if (named === undefined && copy.run !== last?.run) return { kind: 'only-older', others };
   const since = standing.slice(standing.findIndex(({ run }) => run === copy.run));
   return { kind: 'chosen', copy, runs: since.map(({ run }) => run), updates: mergeUpdates(since.flatMap(({ updates }) => updates)) };
 }

@@ -19,9 +19,15 @@ function choose(...facts: Parameters<typeof chooseRollbackSnapshot>): string {
   return `${choice.copy.name}: ${choice.runs.join()} ${choice.updates.map(({ from, to }) => `${to} to ${from}`).join()}`;
 }
 
-test('returns to the newest snapshot, and takes back every run since', () => {
+test('returns to the snapshot of the last update, and takes back every run since', () => {
   assert.equal(choose(both, [first, second]), 'proxroll-b: b 3 to 2');
-  assert.equal(choose([snapshotOf('a')], [first, second, restart]), 'proxroll-a: a,b,d 3 to 1');
+  assert.equal(choose(both, [first, second, restart]), 'proxroll-b: b,d 3 to 2');
+});
+
+test('returns past an update whose snapshot is gone only to a snapshot that is named', () => {
+  const turns = [first, second, restart];
+  assert.equal(choose([snapshotOf('a')], turns), 'only-older: proxroll-a');
+  assert.equal(choose([snapshotOf('a')], turns, 'proxroll-a'), 'proxroll-a: a,b,d 3 to 1');
 });
 
 test('goes further back only to a snapshot that is named', () => {
@@ -34,7 +40,8 @@ test('goes further back only to a snapshot that is named', () => {
 test('counts an automatic rollback, until a later update or snapshot', () => {
   const turns = [first, { ...second, undoneRuns: ['b'] }];
   assert.equal(choose(both, turns), 'already-rolled-back: proxroll-a');
-  assert.equal(choose(both, [...turns, update('c', '2', '4')]), 'proxroll-a: a,c 4 to 1');
+  assert.equal(choose(both, [...turns, update('c', '2', '4')]), 'only-older: proxroll-a');
+  assert.equal(choose(both, [...turns, update('c', '2', '4')], 'proxroll-a'), 'proxroll-a: a,c 4 to 1');
   assert.equal(choose([...both, snapshotOf('d')], [...turns, restart]), 'proxroll-d: d ');
 });
 

@@ -56,6 +56,13 @@ export async function resolveGuestRollback(
     const advice = offerOtherSnapshots(guest, choice.others, held);
     if (choice.kind === 'ambiguous')
       return createRollbackFinding(title, `${title} has an open problem from before its last update, so choose a snapshot`, '', advice);
+    if (choice.kind === 'only-older')
+      return createRollbackFinding(
+        title,
+        `${title} has no snapshot from before its last update, and an older one discards more`,
+        '',
+        advice,
+      );
     if (choice.kind !== 'none') return createRollbackFinding(title, `the last update of ${title} has already been taken back`, '', advice);
     if (named === undefined) return explainMissingSnapshot(guest, record, cluster, runtime);
     return createRollbackFinding(title, `${title} has no snapshot ${named} from before an update that is still installed`, '', advice);
