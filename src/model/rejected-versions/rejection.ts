@@ -113,8 +113,10 @@ export function listRejectedVersionsInUse(
   installed: Readonly<Record<string, string>>,
   kernels?: { readonly running: string; readonly expected: string },
 ): readonly string[] {
+  // The pattern `*` keeps a package on its installed version, and leaves none to go back to.
+  const specific = rejections.filter(({ version }) => version !== '*');
   const isRejected = ([name, version]: readonly [string, string]) =>
-    getKernelSeriesPackage(name) === undefined && findRejection(rejections, machine, name, version) !== undefined;
+    getKernelSeriesPackage(name) === undefined && findRejection(specific, machine, name, version) !== undefined;
   const packages = Object.entries(installed).filter(isRejected);
   const releases = [...new Set(kernels === undefined ? [] : [kernels.running, kernels.expected])];
   return [

@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { assessRejection } from '../../../src/model/rejected-versions/rejection-request.ts';
 import { listLeftOutUpdates } from '../../../src/model/rejected-versions/rejection-text.ts';
-import { findRejection, getKernelRejectionTarget, matchesPattern, type Rejection } from '../../../src/model/rejected-versions/rejection.ts';
+import {
+  findRejection,
+  getKernelRejectionTarget,
+  listRejectedVersionsInUse,
+  matchesPattern,
+  type Rejection,
+} from '../../../src/model/rejected-versions/rejection.ts';
 import { recordWithheldUpdates } from '../../../src/model/packages/withheld.ts';
 import { assertProperty } from '../../support/property.ts';
 
@@ -56,4 +62,10 @@ test('an update that apt keeps back because of a pin waits for the rejected one,
   assert.deepEqual(listLeftOutUpdates(set), [
     'rejected: libfoo 2 (leaks), so qemu-server must wait too, which leaves out 1 security update',
   ]);
+});
+
+test('does not call the version rejected on which * keeps a machine', () => {
+  const list = (version: string) => listRejectedVersionsInUse([{ package: 'php', version, reason: '', atMs: 0 }], '110', { php: '8.4.1' });
+  assert.deepEqual(list('*'), []);
+  assert.deepEqual(list('8.4.*'), ['php 8.4.1']);
 });
