@@ -173,6 +173,8 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   // A command that discards data is shown only together with its alternatives.
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
+  if (kind === 'doubt' && facts.wayBack !== undefined && mayGoingBackHelp(problem))
+    return [...first, adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
   return first;
 }
 
@@ -226,13 +228,13 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
   }
 }
 
-/** Going back helps only against the update's own damage, and only if it has not just been tried. */
 function isWayBackBest(problem: MachineProblem): boolean {
-  const { faultyPool, facts: { rollback, setback, isUpdateCleared } = {} } = problem;
-  return (
-    (isDown(problem) || hasNoRepair(problem)) &&
-    [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined)
-  );
+  return (isDown(problem) || hasNoRepair(problem)) && mayGoingBackHelp(problem);
+}
+
+/** Going back helps only against the update's own damage, and only if it has not just been tried. */
+function mayGoingBackHelp({ faultyPool, facts: { rollback, setback, isUpdateCleared } = {} }: MachineProblem): boolean {
+  return [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
 }
 
 /** Returns true if a refresh has confirmed the damage of a failed update, and no command is known that repairs it. */
