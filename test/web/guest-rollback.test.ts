@@ -43,7 +43,7 @@ test('rolls back only what was shown, and only for an account that may roll that
     [110, 111].map((vmid) => site.getSystem(vmid).apt.installed.get('app')),
     ['3', '4'],
   );
-  assert.match(await site.print('history', 'web0'), /rolled back on request: 1 package.* app 3 4 .*failed: 1 package/);
+  assert.match(await site.print('history', 'web0'), /rolled back on request: 1 package.* app 4 3 .*failed: 1 package.* app 3 4/);
 });
 
 test("shows a guest's history, and offers its rollback after the plan", async (context) => {

@@ -84,6 +84,11 @@ export function summarizeGuestPatch({ machine, packages, rebooted, ranUpdateComm
   ].join(', ');
 }
 
+/** A requested rollback has only gone back, whereas an automatic one is listed with the update that it has tried. */
+export function listVersionChanges({ result, packages }: GuestPatch): readonly PackageChange[] {
+  return result === 'taken-back' ? packages.map((change) => ({ ...change, from: change.to, to: change.from ?? 'removed' })) : packages;
+}
+
 export function formatGuestPatches(title: string, patches: readonly GuestPatch[], { width, colour }: TextOutputOptions): string {
   if (patches.length === 0) return `No stored run has patched ${title}. Manual upgrades are not recorded.\n`;
   const lines = patches.flatMap((patch) => [
@@ -93,7 +98,7 @@ export function formatGuestPatches(title: string, patches: readonly GuestPatch[]
       `${guestPatchLabels[patch.result]}: ${summarizeGuestPatch(patch, title)} (run ${patch.run})`,
       width,
     ).map((line) => createColourizer(colour)('bold', line)),
-    ...formatPackageChanges(patch, width),
+    ...formatPackageChanges({ ...patch, packages: listVersionChanges(patch) }, width),
   ]);
   return [`History of ${title}`, ...lines, ''].join('\n');
 }

@@ -1,7 +1,13 @@
 /** Renders a guest's history, with the buttons that plan and then start its rollback. */
 import type { InventoryRow } from '../../../model/inventory/inventory.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import { guestPatchLabels, summarizeGuestPatch, type GuestPatch, type GuestPatchResult } from '../../../report/history/guest-patches.ts';
+import {
+  guestPatchLabels,
+  listVersionChanges,
+  summarizeGuestPatch,
+  type GuestPatch,
+  type GuestPatchResult,
+} from '../../../report/history/guest-patches.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
 import { formatDateTime } from '../../../report/terminal/time-format.ts';
 import { findMissingPrivileges, getClusterVisibility } from '../../auth/permissions.ts';
@@ -44,7 +50,8 @@ export function renderGuestHistory(
 }
 
 function renderPatch(patch: GuestPatch, title: string, hasFullView: boolean): SafeHtml {
-  const { run, atMs, result, packages, removed } = patch;
+  const { run, atMs, result, removed } = patch;
+  const packages = listVersionChanges(patch);
   const summary = summarizeGuestPatch(patch, title);
   const lines = [...packages.map(({ name, from = 'new', to }) => `${name} ${from} → ${to}`), ...removed.map((name) => `${name} removed`)];
   return markup`<tr><th scope="row"><a href="/runs/${run}">${formatDateTime(atMs)}</a></th>
