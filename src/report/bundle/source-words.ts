@@ -239,94 +239,95 @@ nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_u
 occur occurrence octopus od odd of off off-during-runs off-node offer offered offers offline offline-migration offset often ok
 ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on
 on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only
-only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf
-opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered orderly
-org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down osd_filestore
-osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other
-other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support out-truncated out_of_data outage
-outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overdue overfill overlap
-overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256
-pacific package package-hold package-upgrade package-versions packages packages.added pacman page paid panic parameter parent
-parse parsed parselineafter part partial partially partition partitions partitions.length partlabel partly parts partuuid pass
-pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password past past-upgrades patch patchable
-patched patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused paused-run
-pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per
-perhaps period periodic perl permanently permission permissions persists person personalities pg_availability pg_database
-pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp
-phase phased php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid
-pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned
-pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
-plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman podman-restart.service point
-policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
-pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
-portals ports positive posix possible possible-failure possibly possibly-worse post post-invoke post-invoke-success postgres
-postgresql postgresql-17 postinst postpone postponed power power-cycle ppid pr pre-invoke precheck precondition preconditions
-predict pref prefer preferences preferencesparts prefers prefetch-drain prefix prelook preparation prepare prepared preparing
-present present.length present.some presents pretty_name prevent prevents preview previous previously print print-architecture
-print-uris print_new_entries print_pins printed printf prints priorities priority private privileged privileges probably probe
-probed probes problem problems problems.html proc procedure proceed process processes processess processing processstoppederror
-produced program program.js programs programss progress prometheus promises prompt property prose protect protect-off
-protect.failed protected protection proto prove proven provide provides provisioned provisioner provisioner-password-file proxlb
-proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool
-proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve
-proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog proxroll-config proxroll-config.5
-proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket proxroll-page.service proxroll-page.socket
-proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs
-proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy
-proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps psql pub public publickey published pubout purge
-purged_snapdirs purging purpose push put put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware
-pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0
-pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon
-pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest pveversion pwd py pypy python python3 python3-venv python3.11
-python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi
-qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying
-querystring question queued quick quick-boots quiet quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq
-rabbitmq-server radio radosgw rahz raid raid-complete raise ran rand random raspbian raw rb rbd rc-service rc-status rc.starting
-rdb re-enable re-enabled reach reachable reached reaches reactivated read read-only read-rejections read_start readable
-readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really reason reasons rebalance rebalancing
-reboot reboot-due reboot-given-up reboot-method reboot-only reboot-request reboot-required reboot.announced reboot.deadline
-reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilds rebuilt receive
-receive_guests received receiver receives recent recent_crash recent_mgr_module_crash recently recipe recipes recommended record
-recorded recording records recover recovered recovering recovery recovery_deletes recreate recreated recreating recur red reduce
-redundancy reef references refreservation refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse
-refused refusedcommanderror refuses regid registered regression regular regularly rehearse reindex reinstall reinstalled
-reinstalls reject rejected rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline
-rejoin.kernel-error rejoined release release-applications release-boot release-ceph release-host release-interfaces
-release-packages release-sources release-space release-sysctl release-unfinished release-upgrade.service release-version
-release.gpg released releases reliably reload reloaded reloading relocate rely remain remain-after-exit remaining remains remark
-remember remember-guest reminder reminders remote removable removals remove remove-job remove_job removed removed-packages removes
-removing remv rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg
-repairable repaired repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced
-replaced-programs replaces replacing replica replica-migration replicas replicate replicated replication replication.cfg replies
-repo_uri repoid repoquery report report-exit-code report-failure reported reportformat reporting reports repositories repository
-req reqopt request request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop
-requested requesting requests require require-osd-release require_osd_release required requiredby requirements requires resembles
-resend reserve reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel
-resolves resource resource-affinity resources resources.cfg respected respond responding responds response rest restart
-restart-ceph restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due
-restart.withheld restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore
-restored restores restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried
-retries retrieve retry retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests
-returned returned-late returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr
-ripemd-160 risk rl rlength rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest
-rollback.failed rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated
-rotates rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart
-ruby rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed
-running running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs
-runstartrefusederror runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision
-same same-run sandboxed sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw
-say says sbin scan schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape
-scrape_configs scraped scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret
-secret-store secrets section secure security security-fix security-fixes security-updates sed see seems seen sees select selected
-selects self-signed selinux send sendmessage sends sent separate separately series serve served server serverauth servers serves
-servfail service service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot
-set-up set_serial setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224
-sha256 sha256sum shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys
-show-user showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting
-shutting-down sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced
-silences silent similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped
-skipped-work skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep
-smart-passed smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
+only-older only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl
+openssl.cnf opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered
+orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down
+osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped
+ostype other other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support out-truncated
+out_of_data outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overdue
+overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners
+ownnode p p-256 pacific package package-hold package-upgrade package-versions packages packages.added pacman page paid panic
+parameter parent parse parsed parselineafter part partial partially partition partitions partitions.length partlabel partly parts
+partuuid pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password past past-upgrades
+patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused
+paused-run pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem
+pending per perhaps period periodic perl permanently permission permissions persists person personalities pg_availability
+pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg
+pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical
+pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known
+pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed
+plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman
+podman-restart.service point policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio
+pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs
+poolmetadatasize pools port portal portals ports positive posix possible possible-failure possibly possibly-worse post post-invoke
+post-invoke-success postgres postgresql postgresql-17 postinst postpone postponed power power-cycle ppid pr pre-invoke precheck
+precondition preconditions predict pref prefer preferences preferencesparts prefers prefetch-drain prefix prelook preparation
+prepare prepared preparing present present.length present.some presents pretty_name prevent prevents preview previous previously
+print print-architecture print-uris print_new_entries print_pins printed printf prints priorities priority private privileged
+privileges probably probe probed probes problem problems problems.html proc procedure proceed process processes processess
+processing processstoppederror produced program program.js programs programss progress prometheus promises prompt property prose
+protect protect-off protect.failed protected protection proto prove proven provide provides provisioned provisioner
+provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager
+proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel
+proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog
+proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket
+proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer
+proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers
+proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps
+psql pub public publickey published pubout purge purged_snapdirs purging purpose push put put-back puts pve pve-cluster
+pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager
+pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2
+pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
+pveversion pwd py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
+qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
+qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
+quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise
+ran rand random raspbian raw rb rbd rc-service rc-status rc.starting rdb re-enable re-enabled reach reachable reached reaches
+reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
+reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only
+reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
+rebooting rebootonly reboots rebuild rebuilds rebuilt receive receive_guests received receiver receives recent recent_crash
+recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover recovered recovering
+recovery recovery_deletes recreate recreated recreating recur red reduce redundancy reef references refreservation refresh
+refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered
+regression regular regularly rehearse reindex reinstall reinstalled reinstalls reject rejected rejected-version rejecting
+rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-applications
+release-boot release-ceph release-host release-interfaces release-packages release-sources release-space release-sysctl
+release-unfinished release-upgrade.service release-version release.gpg released releases reliably reload reloaded reloading
+relocate rely remain remain-after-exit remaining remains remark remember remember-guest reminder reminders remote removable
+removals remove remove-job remove_job removed removed-packages removes removing remv rename renamed renamed-interface renames
+renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repairs repeat
+repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces replacing replica
+replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid repoquery report
+report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt request request-again
+request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested requesting requests
+require require-osd-release require_osd_release required requiredby requirements requires resembles resend reserve reset
+reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource
+resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
+restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld
+restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore restored restores
+restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retrieve retry
+retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returned-late
+returning returns reuid reused reverse review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl
+rlength rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed
+rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates
+rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby
+rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running
+running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror
+runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed
+sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan
+schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped
+scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret secret-store secrets section
+secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux
+send sendmessage sends sent separate separately series serve served server serverauth servers serves servfail service
+service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
+setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
+shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user
+showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down
+sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent
+similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work
+skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed
+smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
 snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount
 software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source source_monotonic_timestamp
 sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest special specify spent spice split
