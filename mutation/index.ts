@@ -57,7 +57,7 @@ function printScores(results: readonly Result[]): void {
 }
 
 /**
- * Prints the survivors as soon as they are known.
+ * Prints the survivors and the score as soon as they are known, so that an interrupted run is not lost.
  *
  * @returns `undefined` if the area could not be tested.
  */
@@ -66,7 +66,8 @@ async function testArea(area: Area, scenarios: readonly string[], mutator: strin
   try {
     const candidates = scenarios.filter((name) => !area.tests.includes(name));
     const mutants = await runMutants(area, candidates, mutator);
-    const { survivors, ignored } = scoreMutants(mutants);
+    const score = scoreMutants(mutants);
+    const { survivors, ignored } = score;
     const text = readFileSync(join(root, area.source), 'utf8');
     for (const mutant of survivors)
       console.log(`  ${mutant.status === 'NoCoverage' ? 'unreached' : 'survived '} ${formatMutant(area.source, text, mutant)}`);
@@ -75,6 +76,7 @@ async function testArea(area: Area, scenarios: readonly string[], mutator: strin
       const kills = mutants.filter(({ killedBy }) => killedBy === name).length;
       if (kills > 0) console.log(`  add to mutation/groups/${area.group}.ts: '${name}' kills ${kills}`);
     }
+    console.log(`  score     ${formatScore(score).trim()}; ${area.requiredPercent} % are needed`);
     return mutants;
   } catch (error) {
     if (!(error instanceof MutationError)) throw error;
