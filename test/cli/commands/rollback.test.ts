@@ -141,12 +141,27 @@ for (const [command, prompt, message] of [
   ['rollback pve2 --json', answer('y'), /--json cannot ask for confirmation/],
   ['rollback pve2 --yes --package nano=1', undefined, /nano=1 is not the name of a package next: give one name/],
   ['rollback pve2 --yes --package *nano', undefined, /\*nano is not the name of a package/],
+  [
+    'rollback 101 --snapshot before-1',
+    undefined,
+    /requires an interactive terminal next: .*: proxroll rollback 101 --snapshot before-1 --yes/,
+  ],
+  ['rollback 101 --yes --snapshot 1st', undefined, /1st is not the name of a snapshot next: give the name that Proxmox VE shows/],
+  ['rollback 101 --yes --snapshot before/1', undefined, /before\/1 is not the name of a snapshot/],
+  ['rollback pve2 --yes --snapshot before-1', undefined, /pve2 is a node, and has no snapshots next: leave out --snapshot/],
 ] as const)
   test(`${command} is a usage error`, async () => {
     const { exit, text } = await (await create()).call(command, prompt);
     assert.match(text, message);
     assert.equal(exit, 2);
   });
+
+test('refuses --package for a machine that is not a node', async () => {
+  const { call, requests } = await create();
+  const { exit, text } = await call('rollback pve9 --yes --package nano');
+  assert.match(text, /there is no node pve9, and a guest can only go back as a whole next: give the name of a node/);
+  assert.deepEqual([exit, requests], [3, []]);
+});
 
 test('does not replace a run that has drained a node', async () => {
   const { call } = await create({}, { startsService: true });
