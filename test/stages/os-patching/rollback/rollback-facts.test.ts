@@ -4,13 +4,17 @@ import {
   assertRollbackAllowed,
   createRollbackRefusal,
   decideGuestRollback,
+  describeDiscardedWrites,
   describeKeptGuestSnapshot,
   getRollbackTimeLeftMs,
   isLastChanceForRollback,
+  readKeptSnapshotNotes,
 } from '../../../../src/stages/os-patching/rollback/rollback-facts.ts';
 import { refreshMachineConnectionTarget } from '../../../../src/stages/os-patching/machine/define-step.ts';
+import { createMachineStep } from '../../../../src/engine/context/step-handler.ts';
+import { EngineHarness } from '../../../engine/harness.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
-import { GuestTurn, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
+import { GuestTurn, handlers, snapshotName, type GuestTurnOptions } from '../guest-turn.ts';
 import { formatCause } from '../../../../src/model/run/cause.ts';
 import type { MachineStepName } from '../../../../src/model/plan/machine-steps.ts';
 
@@ -169,4 +173,87 @@ test('says which ZFS snapshots a manual rollback destroys, and how', async () =>
   assert.equal(describe(snapshotName, 'mine'), ' (so far mine), run on pve2: qm delsnapshot 120 mine');
   assert.equal(describe(snapshotName, 'auto'), ` (so far auto), run on pve2: ${force}`);
   assert.equal(describe('auto', snapshotName), `, run on pve2: ${force}`);
+});
+
+for (const [savingMinutes, expected] of [
+  [4, 14],
+  [15, 20],
+] as const)
+  test(`has ${expected} minutes left after 20, of which ${savingMinutes} went into saving the guest`, async () => {
+    const turn = await createWithSnapshot();
+    const [step, { harness }] = [turn.buildStep('save-state'), turn];
+    await harness.startStep(step);
+    await harness.advance(20 * minuteMs);
+    await harness.record({ type: 'step.done', step: step.id, how: 'ran', tookMs: savingMinutes * minuteMs });
+    assert.equal(Math.round(getRollbackTimeLeftMs(step, harness.context) / minuteMs), expected);
+  });
+
+test("allows a person's rollback to an old snapshot for four hours after the request", async () => {
+  const guestRollback = {
+    title: 'vm 120 (shop)',
+    stage: 'guests',
+    guest: { kind: 'qemu', vmid: 120 },
+    snapshot: earlierSnapshot,
+    snapshotAtMs: Date.parse('2026-02-22T04:00:00Z'),
+    runs: ['20260222-0400-1111'],
+    updates: [],
+  } as const;
+  const harness = await EngineHarness.create({ began: { guestRollback } });
+  const step = createMachineStep('guests', 'vm 120 (shop)', 'roll-back', handlers.restart, '');
+  assert.equal(
+    describeDiscardedWrites(step, harness.context),
+    'what was written between 2026-02-22 04:00 UTC and the rollback was discarded',
+  );
+  await harness.advance(239 * minuteMs);
+  assert.doesNotThrow(() => assertRollbackAllowed(step, harness.context));
+  await harness.advance(2 * minuteMs);
+  assert.throws(() => assertRollbackAllowed(step, harness.context), {
+    code: 'check.blocked',
+    message: /^vm 120 \(shop\) was not rolled back(?! automatically)/,
+  });
+});
+
+test('refuses the rollback of a guest that somebody would have to unlock', async () => {
+  const turn = await createWithSnapshot();
+  const machines = [buildTestMachinePlan({ node: 'vm 120 (shop)', isRollbackLockedOut: true })];
+  await turn.harness.record({ type: 'plan.made', plan: buildTestPlan({ machines }) });
+  assert.equal(decide(turn), 'locked-out');
+  const { reason } = await turn.harness.driveToPause(
+    Promise.resolve().then(() => assertRollbackAllowed(turn.buildStep('roll-back'), turn.harness.context)),
+  );
+  assert.equal(reason.evidence, 'somebody would have to unlock the guest after a rollback');
+});
+
+test('leaves the rollback of a database to its owner if only the entry for all guests allows it', async () => {
+  const harness = await EngineHarness.fromScenario(`
+guests: { 120: { kind: lxc, name: shop, on: pve2, inside: {} } }
+config: { guests: { patch: { all: { snapshot: true } } } }`);
+  const buildStep = (name: MachineStepName) => ({
+    ...createMachineStep('guests', 'ct 120 (shop)', name, handlers.restart, ''),
+    guest: { kind: 'lxc', vmid: 120 } as const,
+  });
+  await harness.finishStep(buildStep('look'), undefined, { programs: ['postgres'] });
+  await harness.finishStep(buildStep('snapshot'), snapshotName);
+  const decision = decideGuestRollback(buildStep('prove'), harness.context, { isCausedByUpgrade: true });
+  assert.deepEqual(decision, { allowed: false, reason: 'data-server' });
+});
+
+test('says that snapshot: keep is the reason for a kept snapshot', async () => {
+  assert.match(
+    await describeSnapshot(await createWithSnapshot({ snapshot: 'keep' })),
+    /was kept \(snapshot: keep leaves the rollback to you\)/,
+  );
+});
+
+test('warns that a manual rollback on a thin pool can remove the disk', async () => {
+  const turn = await GuestTurn.create({
+    guestYaml: 'storage: thin',
+    yaml: "storages: { thin: { type: lvmthin, content: 'images,rootdir' } }",
+  });
+  const [step, { harness }] = [turn.buildStep('prove'), turn];
+  await turn.takeSnapshot();
+  await harness.drive(refreshMachineConnectionTarget(step, harness.context));
+  const [kept] = await harness.drive(readKeptSnapshotNotes(step, harness.context));
+  assert.equal(kept?.code, 'copy.kept');
+  assert.match(kept.preconditions?.join() ?? '', /^a rollback removes the guest's disk if its thin pool is full/);
 });

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withRollbackReadiness } from '../../../../src/stages/os-patching/rollback/rollback-readiness.ts';
+import type { FaultContext } from '../../../../sim/faults/fault.ts';
+import { poolFaults } from '../../../../sim/faults/pool.ts';
+import { assertStoragesCanRollBack, withRollbackReadiness } from '../../../../src/stages/os-patching/rollback/rollback-readiness.ts';
 import { GuestTurn, handlers } from '../guest-turn.ts';
 
 const { remember: _remember, ...forgetful } = handlers.start;
@@ -35,4 +37,28 @@ test('gives up on a sync two minutes before the snapshot is too old', async () =
   await harness.drive(Promise.resolve(handler.waitUntilReady?.(turn.buildStep('shut-down'), harness.context)));
   assert.equal(Math.round(harness.elapsedMs / 60_000), 28);
   await assert.rejects(remember(turn), /its replication did not finish in time/);
+});
+
+function checkStorages(turn: GuestTurn): Promise<void> {
+  return assertStoragesCanRollBack(turn.buildStep('roll-back'), turn.harness.context);
+}
+
+test('tries again later if the snapshots of a storage cannot be read', async () => {
+  const turn = await createTurn();
+  turn.harness.faults.arm({ command: 'zfs list', times: 99, does: { kind: 'exits', exitCode: 1, stdout: '', stderr: 'I/O error' } });
+  await assert.rejects(turn.harness.drive(checkStorages(turn)), { name: 'UnreadableStateError' });
+});
+
+test('names a remedy for a full pool, but none for a newer snapshot', async () => {
+  const full = await GuestTurn.create({ yaml: 'storages: { thin: { type: lvmthin } }', guestYaml: 'storage: thin' });
+  await full.takeSnapshot();
+  poolFaults.isUsedTo('thin', 'pve2', 100, true).inject({ world: full.harness.world } as FaultContext);
+  const { reason } = await full.harness.driveToPause(checkStorages(full));
+  assert.match(String(reason.advice), /^repair the guest; or .+, and then roll it back manually$/);
+  const newer = await createTurn();
+  newer.guest.externalSnapshots = [{ name: 'autosnap', newerThan: newer.guest.snapshots }];
+  assert.equal(
+    String((await newer.harness.driveToPause(checkStorages(newer))).reason.advice),
+    'repair the guest, or roll it back manually',
+  );
 });
