@@ -320,3 +320,13 @@ test('the result of a slow drain does not ask the owner to watch it', () => {
   assert.match(mail, /The guests of pve1 were slow to leave or shut down\./);
   assert.doesNotMatch(mail, /task logs/);
 });
+
+test('a rollback heads a result before the guests that were only left unpatched', () => {
+  const failure = { kind: 'failure', summary: 'apt-get failed', steps: [], sinceMs: 0, run: 'tonight' } as const;
+  const problems: readonly MachineProblem[] = [
+    { ...failure, machine: 'ct 101 (web)', facts: { isUnchanged: true } },
+    { ...failure, machine: 'ct 102 (mail)', facts: { rollback: { fromMs: 0, toMs: 1, updateCount: 1 } } },
+  ];
+  const plain = describeResult({ ...toRunState([began]), run: 'tonight' }, problems);
+  assert.match(readLastMessage({ messages: [{ ...emptyResult, plain }] }).mail, /^mail was rolled back and works /);
+});

@@ -69,10 +69,16 @@ function toPlural(predicate: string): string {
   return predicate.replaceAll(/because .*|\w+/g, (word) => pluralForms.get(word) ?? word);
 }
 
+/** What is down comes first, and then a rollback, because it has discarded data. */
 export function stateProblems(problems: readonly MachineProblem[], nowMs: number): readonly MachineStatement[] {
   return omitRepeatedProblems(problems)
-    .map((problem) => ({ ...describeProblem(problem, nowMs), machine: problem.machine, code: problem.facts?.code }))
-    .sort((a, b) => Number(b.urgency === 'down') - Number(a.urgency === 'down'))
+    .map((problem) => ({
+      ...describeProblem(problem, nowMs),
+      machine: problem.machine,
+      code: problem.facts?.code,
+      isRolledBack: worksAfterRollback(problem),
+    }))
+    .sort((a, b) => Number(b.urgency === 'down') - Number(a.urgency === 'down') || Number(b.isRolledBack) - Number(a.isRolledBack))
     .map(({ machine, code, urgency, condition, details, advice }) => ({
       machine,
       // A guest that has ignored its shutdown runs as it did before.
