@@ -14,7 +14,6 @@ export const recordsGroup: AreaGroup = {
     'src/inventory/problems/inspect-damage.ts',
   ],
   extraTests: {
-    'model/records/timed-copies': ['test/stages/os-patching/retention/kept-snapshots.test.ts'],
     'inventory/problems/inspect-damage': ['test/inventory/problems/review-problems.test.ts'],
     'engine/records/match-cluster': ['test/inventory/problems/review-problems.test.ts'],
   },

@@ -106,3 +106,56 @@ test('holds only the copy from before a failure, and lets no ignored copy replac
   );
   assert.deepEqual(tracker.listSurplus([copies[2]?.name ?? '']), []);
 });
+
+const expired = { retention: { reason: 'verified-update', untilMs: getNightMs(5) } } as const;
+
+test('lists kept and expired snapshots after a run, until their deletion has failed', async () => {
+  const turn = await BackupTurn.create();
+  const [stuck, other] = [addSnapshot(turn, 1, expired), addSnapshot(turn, 2, expired)];
+  const tracker = CopyTracker.afterRun({ title, copies: [stuck, other, addSnapshot(turn, 3)] }, turn.harness.context);
+  const listRuns = () => [tracker.listKeptSnapshots(), tracker.listExpired()].map((copies) => copies.map(({ run }) => run).join());
+  assert.deepEqual(listRuns(), ['20260201-0400-0000,20260202-0400-0000', '20260201-0400-0000,20260202-0400-0000']);
+  await turn.harness.drive(tracker.record(stuck, 'undeletable'));
+  assert.deepEqual(listRuns(), ['20260202-0400-0000', '20260202-0400-0000']);
+  assert.deepEqual(
+    tracker.list().map(({ state }) => state),
+    ['undeletable', 'kept', 'kept'],
+  );
+});
+
+test('journals the time for which a snapshot is kept only once', async () => {
+  const turn = await BackupTurn.create();
+  const copy = addSnapshot(turn, 1);
+  const tracker = await storeCopies(turn, [copy]);
+  await turn.harness.drive(tracker.record({ ...copy, ...expired }, 'kept'));
+  await turn.harness.drive(tracker.record({ ...copy, ...expired }, 'kept'));
+  assert.deepEqual(listChecks(turn), ['kept']);
+});
+
+for (const [heldFor, isDamaged] of [
+  ['failure', true],
+  ['restart', false],
+] as const)
+  test(`a guest is ${isDamaged ? '' : 'not '}damaged if it has a copy from before a ${heldFor}`, async () => {
+    const turn = await BackupTurn.create();
+    const tracker = await storeCopies(turn, [addSnapshot(turn, 1, { heldFor })]);
+    assert.equal(tracker.isGuestDamaged(), isDamaged);
+  });
+
+test('reads the copy of another run only once that run has ended', async () => {
+  const turn = await BackupTurn.create();
+  const { backup: _backup, ...fields } = turn.step;
+  const step = { ...fields, id: `guests/${title}/snapshot`, kind: 'guests:snapshot' } as const;
+  const taken: readonly RunEvent[] = [
+    { type: 'steps.planned', wave: `turn:${title}`, steps: [step] },
+    { type: 'step.started', step: step.id, why: '', remembered: {} },
+    { type: 'step.done', step: step.id, how: 'ran', tookMs: 0, detail: 'before' },
+  ];
+  await turn.addRun(getRun(1), taken);
+  await turn.addRun(getRun(2), [...taken, ...waiting]);
+  await turn.addRun(getRun(3), 'damaged');
+  const tracker = await storeCopies(turn, []);
+  const names = [];
+  for (const night of [1, 2, 3]) names.push((await turn.harness.drive(tracker.readCopyOfRun(getRun(night))))?.name);
+  assert.deepEqual(names, ['before', undefined, undefined]);
+});
