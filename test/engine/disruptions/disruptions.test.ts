@@ -138,6 +138,39 @@ test('a failing hook pauses a restart, but gets one attempt and only a warning a
   assert.equal((await harness.driveToPause(beginStepDisruptions(dnsStep('restart'), harness.context))).code, 'hook.failed');
 });
 
+for (const kind of ['save-state', 'roll-back'] as const)
+  test(`runs no hook ahead of the step ${kind}`, async () => {
+    const { harness, begin } = await createRun({ hooks: { guests: aroundGuests } });
+    await harness.record({ type: 'steps.planned', wave: `turn:${dns}`, steps: [dnsStep(kind)] });
+    assert.deepEqual([await begin(dnsStep(kind)), takeActions(harness)], [false, []]);
+  });
+
+for (const [what, undo, actions] of [
+  ['that is part of a rollback', ['roll-back', 'restart'], []],
+  ['that is not part of the planned rollback', ['roll-back'], [`before ${dns}`]],
+  ['that undoes an update without a rollback', ['restart'], [`before ${dns}`]],
+] as const)
+  test(`runs ${actions.length === 0 ? 'no' : 'the'} hook ahead of a restart ${what}`, async () => {
+    const { harness, begin } = await createRun({ hooks: { guests: aroundGuests } });
+    await harness.record({ type: 'steps.planned', wave: `undo:${dns}`, steps: undo.map(dnsStep) });
+    await begin(dnsStep('restart'));
+    assert.deepEqual(takeActions(harness), actions);
+  });
+
+test('runs the hook of a guest that is stopped for a node after its own rollback', async () => {
+  const { harness } = await createRun({ hooks: { guests: aroundGuests } });
+  await harness.record({ type: 'steps.planned', wave: `undo:${dns}`, steps: [dnsStep('roll-back')] });
+  assert.equal(await harness.drive(beginGuestDisruption(getGuest(harness, 120), 'pve2', harness.context)), true);
+});
+
+test('tells the "after" hooks of a machine that another hook has refused that it has failed', async () => {
+  const { harness } = await createRun({ hooks: { drain: aroundNodes, veto: { for: 'nodes', before: fail } } });
+  await harness.driveToPause(beginStepDisruptions(nodeStep('upgrade'), harness.context));
+  takeActions(harness);
+  await harness.drive(endTurnDisruptions('pve2', 'success', harness.context));
+  assert.deepEqual(takeActions(harness), ['after pve2 failed']);
+});
+
 test('takes no machine down if others can replace the program of its "after" hook', async () => {
   const { harness } = await createRun({ hooks: { nodes: { ...aroundNodes, after: '/tmp/pass' } } });
   const { code, reason } = await harness.driveToPause(beginStepDisruptions(nodeStep('upgrade'), harness.context));

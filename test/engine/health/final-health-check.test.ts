@@ -7,7 +7,9 @@ import { checkFinalHealth, checkHealthAfterCancellation } from '../../../src/eng
 import type { PostRunGuestCheck } from '../../../src/model/guests/final-guest-state.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import type { GuestHealthBaseline, HealthProblem } from '../../../src/model/health/health.ts';
+import { serializeWorkload } from '../../../src/model/health/workload.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
+import { buildReading, buildWorkload } from '../../builders/workloads.ts';
 import { EngineHarness } from '../harness.ts';
 
 const title = 'vm 120 (shop)';
@@ -230,4 +232,20 @@ for (const [run, list] of [
     damageByKind.resolver.set(harness.world.guest(120), harness.world, true);
     harness.stop();
     assert.equal((await list(harness)).at(-1), `${title}: it no longer resolves names such as deb.debian.org`);
+  });
+
+for (const [when, check] of [
+  ['at the end of a run', checkFinalHealth],
+  ['after a cancellation', checkHealthAfterCancellation],
+] as const)
+  test(`warns ${when} of a service that was started by hand and has not come back`, async () => {
+    const harness = await createRun();
+    const system = { mounts: [], workloads: [serializeWorkload(buildWorkload({ name: 'bot', startMode: 'manual' }))] };
+    await harness.record({ type: 'guests.probed', turn: 'pve2', guests: [{ vmid: 120, kind: 'qemu', title, probes: [], system }] });
+    harness.context.perRun.lastWorkloadReadings = new Map([[title, buildReading()]]);
+    await harness.drive<unknown>(check(harness.context));
+    assert.deepEqual(
+      harness.listEvents('warned').map(({ subject, headline }) => [subject, headline]),
+      [[title, 'not everything came back after its restart: service bot is not running']],
+    );
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listDnsProbes, listProbesPassingAtBaseline, probeServices } from '../../../src/engine/health/service-probes.ts';
+import { isDnsProbe, listDnsProbes, listProbesPassingAtBaseline, probeServices } from '../../../src/engine/health/service-probes.ts';
+import { parseServiceChecks } from '../../../src/model/network/service-check.ts';
 import type { NetworkProbe } from '../../../src/ports/net.ts';
 import { EngineHarness } from '../harness.ts';
 
@@ -24,6 +25,21 @@ for (const [working, results] of [
     };
     assert.deepEqual(await probeServices(['its shell', ...dnsProbes], [], '192.0.2.53', { ...ports, net }), results);
   });
+
+test('tells the DNS probes from a configured check', () =>
+  assert.deepEqual(['DNS over UDP', 'dns:///example.org'].map(isDnsProbe), [true, false]));
+
+test('requests the query of a configured check, which the name of its probe leaves out', async () => {
+  const { ports } = (await EngineHarness.create()).runtime;
+  const urls: string[] = [];
+  const send: typeof ports.http.send = ({ url }) => {
+    urls.push(url);
+    return Promise.resolve({ status: 200, headers: {}, body: '' });
+  };
+  const checks = parseServiceChecks(['http://:81/other', 'http://:80/health?key=abc']);
+  await probeServices([checks[1]?.name ?? ''], checks, '192.0.2.80', { ...ports, http: { send } });
+  assert.deepEqual(urls, ['http://192.0.2.80:80/health?key=abc']);
+});
 
 test('repeats only the failing probes of a baseline, and gives up after three attempts', async () => {
   const harness = await EngineHarness.create();

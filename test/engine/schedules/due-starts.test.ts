@@ -90,6 +90,26 @@ for (const [title, due, runs, expected] of [
     resumed,
   ],
   ['resumes no run while another needs the operator', [], [stuck, { ...aside, resumesAtMs: nowMs }], { kind: 'held-up' }],
+  ['resumes a run at once when its late node is back', [], [{ ...stuck, run: 'a', lateResume: 'now' }], resumed],
+  [
+    'resumes a run with its schedule after its late node is back',
+    ['nodes'],
+    [{ ...stuck, run: 'a', lateResume: 'with-schedule' }],
+    resumed,
+  ],
+  ['does not resume such a run with another schedule', ['guests'], [{ ...stuck, lateResume: 'with-schedule' }], { kind: 'held-up' }],
+  [
+    'reports the start of a run that holds up everything until its window',
+    ['nodes'],
+    [{ ...paused, isWindowOpen: false }],
+    { kind: 'held-up' },
+  ],
+  [
+    'reports a start that waits for the window of another schedule',
+    ['guests'],
+    [{ ...aside, heldSchedules: ['guests'] }],
+    { kind: 'held-up' },
+  ],
 ] as const)
   test(`the timer ${title}`, () => {
     assert.deepEqual(decideTimerStart({ queue: { waiting: [start] }, due }, runs, nowMs), expected);
@@ -97,6 +117,10 @@ for (const [title, due, runs, expected] of [
 
 test('the timer begins nothing if no schedule is waiting', () => {
   assert.deepEqual(decideTimerStart({ queue: { waiting: [] }, due: [] }, [], 0), { kind: 'not-due' });
+});
+
+test('the timer reports no hold-up for a schedule that no run holds', () => {
+  assert.deepEqual(decideTimerStart({ queue: { waiting: [] }, due: ['guests'] }, [aside], nowMs), { kind: 'not-due' });
 });
 
 test('queues a schedule once, with the last of the starts that have passed, and remembers the time of the check', () => {
