@@ -1,12 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findSuspicions, listSuspicions, needsAutomaticRollback } from '../../../src/gates/failure-limits/suspect-versions.ts';
+import {
+  findSuspicions,
+  listBrokenMachines,
+  listDoubtfulMachines,
+  listSuspicions,
+  needsAutomaticRollback,
+} from '../../../src/gates/failure-limits/suspect-versions.ts';
 import type { Rejection } from '../../../src/model/rejected-versions/rejection.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
+import type { UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
 
 const app: Rejection = { package: 'app', version: '2', reason: '', by: 'proxroll', atMs: 0, machine: '101', automatic: true };
 const library: Rejection = { ...app, package: 'library', version: '7' };
 const passed = { harmfulUpdate: { versions: ['app=2'], passedElsewhere: ['app=2'], isInstalled: false, atMs: 0 } };
+const installed = { harmfulUpdate: { versions: ['app=2'], passedElsewhere: [], isInstalled: true, atMs: 0 } };
+const withTurns = (...turns: readonly Partial<UnverifiedTurn>[]) => ({ unverified: turns as readonly UnverifiedTurn[] });
+const broken = withTurns({ verdict: 'broken' });
 
 /** The waits are in days, for a security fix and for another update. */
 const cases: readonly (readonly [string, readonly Rejection[], Partial<MachineRecord>, readonly (number | undefined)[]])[] = [
@@ -14,6 +24,12 @@ const cases: readonly (readonly [string, readonly Rejection[], Partial<MachineRe
   ['a package of the only suspected source', [app, { ...app, package: 'app-common' }], {}, [30, undefined]],
   ['one of several suspects', [app, library], {}, [7, 30]],
   ['a version at which apt has failed', [{ ...app, installFailure: 'first' }], {}, [7, 30]],
+  ['a version whose source apt has failed at', [app, { ...app, package: 'app-common', installFailure: 'first' }], {}, [7, 30]],
+  ['the only suspect of one of two failures', [app, { ...library, atMs: 1 }], {}, [30, undefined]],
+  ['a version that a person has rolled back', [{ ...app, by: 'ada' }], {}, [0, 0]],
+  ['a version that is still installed on a broken machine', [], { ...installed, ...broken }, [30, undefined]],
+  ['a version on a machine that was repaired', [], installed, [0, 0]],
+  ['a version that the broken machine no longer has', [], { ...passed, ...broken }, [0, 0]],
   ['the only suspect, if it works elsewhere', [app], passed, [7, 7]],
   ['one of several suspects, if it works elsewhere', [app, library], passed, [0, 0]],
   ['a version whose rejection has ended', [library], {}, [0, 0]],
@@ -30,3 +46,35 @@ for (const [title, rejections, record, expected] of cases)
     });
     assert.deepEqual(waits, expected);
   });
+
+const update = { name: 'app', from: '1', to: '2', origin: 'Debian' };
+const suspicion = { machine: 'nas', version: 'app=2', atMs: 100 * 86_400_000, isSoleSuspect: false, hasPassedElsewhere: false };
+
+test('suspects the version that has broken a machine which is no guest', () =>
+  assert.deepEqual(listSuspicions([{ title: 'nas', ...installed, ...broken }], [app]), [{ ...suspicion, atMs: 0, isSoleSuspect: true }]));
+
+test('counts the wait from the failure', () =>
+  assert.deepEqual(
+    [129, 130].map((day) => needsAutomaticRollback(update, [suspicion], day * 86_400_000)),
+    [true, false],
+  ));
+
+test("leaves a version to a machine's own retries even if it has broken another too", () =>
+  assert.deepEqual(findSuspicions(update, 'nas', [suspicion, { ...suspicion, machine: 'pbs' }]), []));
+
+test('never suspects an update command', () =>
+  assert.deepEqual(findSuspicions({ ...update, name: 'update-command' }, 'pbs', [{ ...suspicion, version: 'update-command=2' }]), []));
+
+test('names each broken machine once', () =>
+  assert.deepEqual(listBrokenMachines([suspicion, suspicion, { ...suspicion, machine: 'pbs' }]), ['nas', 'pbs']));
+
+test('names the existing machines that are doubtful since they got the version', () => {
+  const doubt = { verdict: 'doubtful', versions: ['app=2'] } as const;
+  const records: readonly MachineRecord[] = [
+    { title: 'doubtful', ...withTurns({ verdict: 'doubtful' }, doubt) },
+    { title: 'destroyed', isGone: true, ...withTurns(doubt) },
+    { title: 'accepted', ...withTurns({ ...doubt, verdict: 'passed' }) },
+    { title: 'another version', ...withTurns({ ...doubt, versions: ['app=3'] }) },
+  ];
+  assert.deepEqual(listDoubtfulMachines(update, records), ['doubtful']);
+});

@@ -4,11 +4,22 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { parseInterfaceAddress, serializeInterfaceAddress } from '../../../src/model/health/interface-address.ts';
 import { interfaceAddressesQuery } from '../../../src/clients/linux/os-facts.ts';
+import {
+  deservesWholeDeadline,
+  getWorkloadHistory,
+  isOnlyCleanStop,
+  toWorkloadLoss,
+  weighLoss,
+  type Loss,
+} from '../../../src/gates/machine-health/blame.ts';
+import type { JudgedWorkload } from '../../../src/gates/machine-health/services-and-containers.ts';
+import type { Workload } from '../../../src/model/health/workload.ts';
 import { compareHealth, type HealthComparison } from '../../../src/stages/os-patching/health/compare-health.ts';
 import { observeBaseline, observeMachine } from '../../../src/stages/os-patching/health/observe-machine.ts';
 import { addUdpBaseline, observeUdpPorts } from '../../../src/stages/os-patching/health/udp-ports.ts';
 import { advanceVerdict, type HealthVerdict } from '../../../src/stages/os-patching/verdict/verdict.ts';
 import type { HostShell } from '../../../src/clients/core/command.ts';
+import { buildWorkload } from '../../builders/workloads.ts';
 import { parsed } from '../../clients/command-results.ts';
 import { createAnsweringHost } from '../../support/answering-host.ts';
 import { assertProperty } from '../../support/property.ts';
@@ -155,3 +166,74 @@ test('reads and stores any address', () =>
       assert.deepEqual(stored.map(parseInterfaceAddress), [{ link: 'eth0', address, isDynamic }]);
     }),
   ));
+
+const history = { wasSteady: true, wasRestarted: true };
+const absence: Loss = { kind: 'absence', history };
+const failure: Loss = { kind: 'failure', history };
+
+/** `now` holds what has changed since the baseline, and is missing if the workload is gone. */
+function buildJudged(before: Partial<Workload>, now?: Partial<Workload>): JudgedWorkload {
+  const subject = buildWorkload(before);
+  return { before: subject, now: now && { ...subject, ...now }, subject, finding: undefined };
+}
+
+test('blames the update for a lost mount only after a restart, and never for an unexplained loss', () => {
+  const losses: readonly Loss[] = [{ kind: 'mount', wasRestarted: true }, { kind: 'mount', wasRestarted: false }, { kind: 'unexplained' }];
+  assert.deepEqual(losses.map(weighLoss), ['broken', 'doubtful', 'doubtful']);
+});
+
+test('does not wait for what is absent once a failure is proven', () =>
+  assert.deepEqual([[absence], [absence, failure]].map(deservesWholeDeadline), [true, false]));
+
+const [gone, ended, crashed] = [buildJudged({}), buildJudged({}, { state: 'stopped' }), buildJudged({}, { state: 'failed' })];
+for (const [what, losses, down, expected] of [
+  ['workloads that are stopped or gone', [absence], [gone, ended], true],
+  ['a stopped workload beside a doubtful loss', [absence, { kind: 'unexplained' }], [ended], true],
+  ['a stopped workload beside a failing check', [absence, { kind: 'check' }], [ended], false],
+  ['a stopped workload beside a failed one', [absence], [ended, crashed], false],
+  ['a closed port alone', [absence], [], false],
+] as const)
+  test(`${expected ? 'sees' : 'does not see'} a clean stop in ${what}`, () => assert.equal(isOnlyCleanStop(losses, down), expected));
+
+test('takes a workload for absent while it is gone, stopped or still starting', () => {
+  const all = [gone, ended, buildJudged({}, { state: 'starting' }), crashed];
+  assert.deepEqual(
+    all.map((judged) => toWorkloadLoss(judged, history).kind),
+    ['absence', 'absence', 'absence', 'failure'],
+  );
+});
+
+test('a service that was inactive at the baseline is steady, and all its crashes count', () => {
+  const now = buildWorkload({ state: 'restarting', restarts: 3 });
+  const judged = { now, subject: now, finding: undefined };
+  assert.deepEqual(toWorkloadLoss(judged, getWorkloadHistory(judged, [], false)), {
+    kind: 'failure',
+    history: { wasSteady: true, wasRestarted: false },
+  });
+});
+
+for (const [restarts, ageMs, wasSteady] of [
+  [1, 60_000, true],
+  [2, 60_000, false],
+  [2, 86_400_000, true],
+  [5, 86_400_000, false],
+] as const)
+  test(`a workload with ${restarts} restarts, the last ${ageMs} ms ago, was ${wasSteady ? 'steady' : 'flapping'}`, () =>
+    assert.deepEqual(getWorkloadHistory(buildJudged({ restarts, ageMs }), [], false), { wasSteady, wasRestarted: false }));
+
+test('a later start without a lower count of restarts is not taken for an explicit one', () =>
+  assert.equal(getWorkloadHistory(buildJudged({ restarts: 1 }, { startedAtMs: 2 }), [], false).wasRestarted, false));
+
+for (const [kind, name, manager, wasRestarted] of [
+  ['container', 'wiki', 'docker.service', true],
+  ['container', 'wiki', 'prune-docker.service', false],
+  ['container', 'wiki', 'supervisor.service', false],
+  ['service', 'worker under supervisord', 'supervisor.service', true],
+  ['service', 'worker under supervisord', 'hassio-supervisor.service', false],
+  ['service', 'worker under supervisord', 'docker.service', false],
+  ['service', 'wiki.service', 'supervisor.service', false],
+] as const)
+  test(`a restart of ${manager} ${wasRestarted ? 'restarts' : 'does not restart'} the ${kind} ${name}`, () => {
+    const all = [buildJudged({ name: manager }, { startedAtMs: 2 })];
+    assert.equal(getWorkloadHistory(buildJudged({ kind, name }), all, false).wasRestarted, wasRestarted);
+  });
