@@ -68,6 +68,7 @@ export const decisionsGroup: AreaGroup = {
     ],
     'gates/approval/approval-coverage': ['test/model/plan/plan-digest.test.ts'],
     'engine/approval/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
+    'gates/rollback/rollback-storage': ['test/gates/rollback/save-before-rollback.test.ts'],
     'gates/storage/kept-snapshots': ['test/stages/os-patching/retention/kept-snapshots.test.ts'],
     'gates/boot-safety/guest-autostart': ['test/cli/start-order.test.ts', 'test/whole-runs/stopped-guests.test.ts'],
     'gates/canaries/guest-failures': ['test/gates/canaries/guest-failures.test.ts'],

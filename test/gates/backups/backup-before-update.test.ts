@@ -95,6 +95,12 @@ test('a backup is recent for a day, or as long as backups.newest says', () => {
   assert.equal(find([backup(3)], 'any', guest(101, { configFacts: { createdAtMs: takenAtMs } })), undefined);
 });
 
+test('a corrupt backup is not a recent one', () => {
+  const existing = [backup(1, { isCorrupt: true }), backup(3)];
+  const recent = findRecentBackup(guest(101), existing, { nodes: [node('pve1')], takenAtMs }, { backups: { newest: 'any' } });
+  assert.equal(recent?.volume, 'usb:3h');
+});
+
 test('the disruption gate is asked only about a backup that freezes the guest for a copy', () => {
   const isGated = (freeze: 'moment' | 'copy') =>
     isGatedStep({ ...buildMachineStep('guests:vzdump'), backup: { storage: 'usb', leftOut: [], freeze } });
@@ -145,6 +151,12 @@ for (const [title, lines, mode] of [
 ] as const)
   test(`backs up a container with ${title} in the mode ${mode}`, () =>
     assert.equal(chooseBackupMode({ kind: 'lxc', node: 'pve1' }, parseGuestConfig('lxc', lines), storages), mode));
+
+test('suspends a container whose storage would refuse a snapshot, but never a VM', () => {
+  const choose = (kind: GuestKind, line: string) =>
+    chooseBackupMode({ kind, node: 'pve1' }, parseGuestConfig(kind, [line]), storages, true);
+  assert.deepEqual([choose('lxc', root), choose('qemu', 'scsi0: zfs:vm-101-disk-0')], ['suspend', 'snapshot']);
+});
 
 test('prediction: a btrfs subvolume freezes it', () =>
   assert.equal(

@@ -26,6 +26,8 @@ const refusals: readonly (readonly [title: string, facts: Partial<RollbackDecisi
   ['with snapshot: keep', { setting: 'keep' }, 'not-enabled'],
   ['with snapshot: false', { setting: false }, 'not-enabled'],
   ['of a guest whose update command no check can judge', { lacksChecks: true }, 'no-checks'],
+  ["of a server with the data of others, which only a group's entry asks for", { isProtectedServer: true }, 'data-server'],
+  ['of a guest that somebody would have to unlock', { isLockedOut: true }, 'locked-out'],
   ['to the snapshot of an earlier run', { isSnapshotOfThisRun: false }, 'foreign-snapshot'],
   ['for a failure that the upgrade did not cause', { isCausedByUpgrade: false }, 'other-cause'],
   ['just over 30 minutes after the snapshot', { snapshotAge: { ms: 1_800_001, isCertain: true } }, 'too-old'],
@@ -51,6 +53,13 @@ test('does not blame an upgrade that never started', () => {
 
 test('does not blame the upgrade for a failure after the guest was verified', () => {
   assert.equal(isGuestFailureCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: true, isVerified: true }), false);
+});
+
+test('does not blame the upgrade if a storage under the guest was full or unhealthy', () => {
+  assert.equal(
+    isGuestFailureCausedByUpgrade({ code: 'upgrade.failed', hasUpgradeStarted: true, isVerified: false, isHostFault: true }),
+    false,
+  );
 });
 
 test('blames the upgrade for a failed start only in a container whose node has no known problem', () => {

@@ -46,3 +46,13 @@ test('counts an automatic rollback, until a later update or snapshot', () => {
 });
 
 test('offers no snapshot whose journal is gone', () => assert.equal(choose(both, []), 'none: '));
+
+test('lets the person choose if an older snapshot is held for an open problem', () => {
+  const [all, turns] = [
+    [...both, snapshotOf('c')],
+    [first, second, update('c', '3', '4')],
+  ];
+  assert.equal(choose(all, turns, undefined, all.slice(1, 2)), 'ambiguous: proxroll-a,proxroll-b,proxroll-c');
+  assert.equal(choose(all, turns, 'proxroll-b', all.slice(1, 2)), 'proxroll-b: b,c 4 to 2');
+  assert.equal(choose(all, turns, undefined, all.slice(2)), 'proxroll-c: c 4 to 3');
+});

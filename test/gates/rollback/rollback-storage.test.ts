@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { PoolCondition } from '../../../src/gates/storage/pool-fault.ts';
 import {
   assessRollbackStorages,
+  findSecondSnapshotObstacle,
   type RollbackRequirement,
   type RollbackStorage,
   type RollbackStorageVerdict,
@@ -96,3 +97,19 @@ const cases: readonly (readonly [title: string, storages: readonly RollbackStora
 ];
 for (const [title, storages, expected] of cases)
   test(`judges ${title}`, () => assert.deepEqual(withPlainText(assessRollbackStorages(storages, 'ours')), expected));
+
+test('a second snapshot needs only free space unless the usage and the limits of a thin pool are known', () => {
+  const limits = { sizeBytes: 1000 * gib, metadataBytes: gib, thresholdPercent: 80 };
+  assert.equal(findSecondSnapshotObstacle(buildThin(gib, 80), undefined, 1), undefined);
+  assert.equal(findSecondSnapshotObstacle(buildStorage(plain), limits, 1), undefined);
+  assert.equal(findSecondSnapshotObstacle(unreadable, limits, 1), undefined);
+  assert.equal(
+    findSecondSnapshotObstacle(buildStorage({ kind: 'plain', freeBytes: 511 * mib }), undefined, 1),
+    'storage tank on pve1 has no room for a second snapshot',
+  );
+});
+
+test("does not apply a thin pool's threshold to a storage that is not reported as one", () => {
+  const limits = { sizeBytes: 1000 * gib, metadataBytes: gib, thresholdPercent: 80 };
+  assert.deepEqual(assessRollbackStorages([buildStorage(plain, { kind: 'thin', limits })], 'ours'), possible);
+});

@@ -34,6 +34,11 @@ for (const [save, why] of [
     assert.equal(decideAutomaticSave(save, 'waived').allowed, true);
   });
 
+test('a second snapshot saves a written database', () => {
+  const save = { kind: 'snapshot' } as const;
+  assert.deepEqual(decideAutomaticSave(save, written), { allowed: true, save, isRequired: true });
+});
+
 test('estimates a backup by its data', () => assert.equal(estimateBackupS(2001 * mib), 11));
 
 for (const [freeMib, metadataPercent, thresholdPercent, fits] of [
