@@ -79,6 +79,7 @@ interface HaTargets {
 function predictHaTargets(guest: GuestFacts, cluster: ClusterState): HaTargets | undefined {
   const { ha } = cluster;
   if (!isHaManagedGuest(guest, cluster) || !ha.known || ha.value.kind !== 'used' || ha.value.rules?.known === false) return undefined;
+  // Stryker disable next-line BooleanLiteral: the prediction reads only the state of a node.
   const online = { state: 'online', maintenanceRequested: false, lrmMode: 'active', lrmState: 'active', lrmAgeS: 0 };
   const nodes = Object.fromEntries(cluster.nodes.map(({ name }) => [name, online]));
   const healthy = { ...cluster, ha: knownValue({ ...ha.value, nodes }) };

@@ -182,6 +182,10 @@ const passing: readonly (readonly [title: string, found: string | undefined])[] 
   ['a replica on every node', findObstacle(replicated(replica('pve2'), replica('pve3')), healthy)],
   ['an SDN zone for two nodes', findObstacle(vm({ bridges: ['lab'] }), { ...healthy, networkNodes: { lab: ['pve1', 'pve3'] } })],
   ['an empty network configuration', findObstacle(vm({ bridges: ['vmbr1'] }), withTargets(links(['vmbr0'], []), {}, hasWan))],
+  [
+    'a bridge of a guest whose own node is not listed',
+    findObstacle(vm({ bridges: ['vmbr2'], volumes: [] }, { node: 'pve9' }), withTargets(hasWan, {}, hasWan)),
+  ],
   ['a bridge that its own node lacks too', findObstacle(vm({ bridges: ['vmbr2'] }), withTargets(hasWan, {}, hasWan))],
   ['a backup lock', findObstacle(vm({}, { lock: 'backup' }), healthy)],
   ['an abnormal state', findObstacle(vm({}, { status: knownValue({ kind: 'odd', word: 'io-error' }) }), healthy)],

@@ -123,3 +123,18 @@ test('a shutdown explains a silence, but not what came before it', () => {
   assert.equal(explain({ cause: 'errors', detail: 'Oops' })?.detail, 'silent; earlier: Oops');
   assert.equal(advanceKernelRecord(record, { type: 'shut-down' }), record);
 });
+
+test('a late return ends the failure of a node that was only slow, and no other failure', () => {
+  const returnLate = (cause: KernelFailure['cause'], wasOnlySlow: boolean): KernelFailure | undefined =>
+    advanceKernelRecord({ ...record, failure: { cause, detail: 'x' } }, { type: 'returned-late', wasOnlySlow }).failure;
+  assert.equal(returnLate('no-return', true), undefined);
+  assert.deepEqual(returnLate('no-return', false), {
+    cause: 'no-return',
+    detail: 'it came back late from its reboot, possibly after a power cycle',
+  });
+  assert.deepEqual(returnLate('errors', true), { cause: 'errors', detail: 'x' });
+  assert.deepEqual(advanceKernelRecord(record, { type: 'returned-late', wasOnlySlow: false }), record);
+});
+
+test('remembers the last boot that has proven the kernel', () =>
+  assert.equal(advanceKernelRecord({ ...record, provenBootId: 'a' }, { type: 'proven', bootId: 'b' }).provenBootId, 'b'));

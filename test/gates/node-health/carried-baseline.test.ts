@@ -71,3 +71,10 @@ test('knows only the present errors if the old baseline has none', () => {
   const { kernelErrors: _errors, ...older } = before;
   assert.deepEqual(carryBaseline(now, older, { problems: [], warnings: [], accepted: [] }).kernelErrors, ['new']);
 });
+
+test('does not take a unit for normal that has failed or begun to crash since the update', () => {
+  const problems = [{ area: 'unit', headline: '', key: { kind: 'unit', names: ['logrotate.service', 'smartd.service'] } }] as const;
+  const crashing = { ...now, restartingUnits: ['old.service', 'smartd.service'] };
+  const { failedUnits, restartingUnits } = carryBaseline(crashing, before, { problems, warnings: [], accepted: [] });
+  assert.deepEqual([failedUnits, restartingUnits], [['pveproxy.service'], ['old.service']]);
+});

@@ -335,6 +335,18 @@ test('ignores what the baseline of an older release does not have', () => {
   assert.deepEqual(judgeByOldBaseline(host, true), []);
 });
 
+test('does not compare Ceph with a baseline that has no list of its daemons', () => {
+  const { problems } = judgeNodeHealth({
+    node: 'pve3',
+    moment: 'rejoin',
+    baseline: { bootId: 'a', failedUnits: ['old.service'], activeServices: [], storages: [] },
+    observed: { host: knownValue(readings), membership: 'member', storages: knownValue([]), ceph: unread },
+    config: { kernel_errors: 'pause', unchecked_storage: [] },
+    mayHaveRebooted: true,
+  });
+  assert.deepEqual(problems, []);
+});
+
 test('tolerates a degraded pool by the baseline of an older release only if the node has not rebooted', () => {
   assert.deepEqual(judgeByOldBaseline(pool('DEGRADED', 'sick').host, false), []);
   assert.deepEqual(judgeByOldBaseline(pool('DEGRADED', 'sick').host, true), ['pool']);
