@@ -5,7 +5,13 @@ import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
 import { toReadableNotification } from '../../src/model/notifications/layout.ts';
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { buildExposureNotifications } from '../../src/notifications/exposure-messages.ts';
-import { compareExposures, findNewGuests, markAsReminded, type ReportedExposure } from '../../src/notifications/exposure-news.ts';
+import {
+  compareExposures,
+  findNewGuests,
+  markAsReminded,
+  reportedExposureSchema,
+  type ReportedExposure,
+} from '../../src/notifications/exposure-news.ts';
 
 const dayMs = 86_400_000;
 const steps = [{ text: 'to start it', command: 'systemctl enable --now proxroll.timer' }];
@@ -130,4 +136,46 @@ test('mentions a guest without an entry once, when it is new and runs', () => {
   assert.deepEqual(findNewGuests([100, 200], { rows }), { uncovered: [bare], knownVmids: [100, 101, 102] });
   assert.deepEqual(findNewGuests([100, 101], { rows }).uncovered, []);
   assert.deepEqual(findNewGuests([100], { rows: [], guestListError: 'no answer' }).knownVmids, [100]);
+});
+
+for (const cause of ['out-of-support', 'package-hold', 'rejected', 'kernel-pin', 'setting'] as const)
+  test(`reports the end of an overdue fix although an older choice (${cause}) remains`, () => {
+    const { reported } = compareExposures([], [nas], () => false, 0);
+    const { ended } = compareExposures(reported, [{ ...nas, level: 'choice', cause }], () => false, dayMs);
+    assert.deepEqual(
+      ended.map(({ key }) => key),
+      ['overdue/nas'],
+    );
+  });
+
+test('reports no end of an exposure that no message has named', () => {
+  const { reported } = compareExposures([], [{ ...nas, cause: 'skipped' }], () => true, 0);
+  assert.deepEqual(compareExposures(reported, [], () => true, dayMs).ended, []);
+});
+
+test('makes one message of each cause, which is a reminder only if all its machines are known', () => {
+  const skipped: ExposureVerdict = { ...nas, machine: 'pbs', cause: 'skipped' };
+  const { reported } = compareExposures([], [nas, skipped], () => false, 0);
+  // The refresh may come up to two hours earlier than a week ago.
+  const { groups } = compareExposures(reported, [nas, skipped, { ...skipped, machine: 'pmg' }], () => false, 166 * 3_600_000);
+  assert.deepEqual(
+    groups.map(({ verdicts, isReminder }) => [verdicts.map(({ machine }) => machine).join(), isReminder]),
+    [
+      ['nas', true],
+      ['pbs,pmg', false],
+    ],
+  );
+});
+
+test('reads back what it has stored', () => {
+  const verdicts: readonly ExposureVerdict[] = [
+    nas,
+    { ...nas, level: 'choice', cause: 'cluster-hold' },
+    { ...nas, machine: 'pbs', cause: 'skipped' },
+  ];
+  const { reported } = compareExposures([], verdicts, ({ cause }) => cause === 'skipped', 0);
+  assert.deepEqual(
+    reported.map((entry) => reportedExposureSchema.parse(entry).state),
+    ['reported', 'waiting', 'explained'],
+  );
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeExposures, type ExposureFacts, type MachineSchedule } from '../../../src/model/inventory/exposure-rule.ts';
+import { judgeExposures, type ExposureFacts, type Judgement, type MachineSchedule } from '../../../src/model/inventory/exposure-rule.ts';
 import type { InventoryRow, UpdateReading } from '../../../src/model/inventory/inventory.ts';
 import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
@@ -20,38 +20,42 @@ function every(days: number, more: Partial<MachineSchedule> = {}): MachineSchedu
   };
 }
 
-/** A fix appears on day 1, and no run installs it. Returns the days on which its verdict changes. */
+/** A fix appears on day 1, and no run installs it. */
+function judge(day: number, { row, reading, ...facts }: Day): readonly Judgement[] {
+  const nowMs = day * dayMs;
+  const fresh = { readAtMs: nowMs, listsFetchedAtMs: knownValue(nowMs), restartReasons: knownValue([]), keptBack: [], heldPackages: [] };
+  return judgeExposures(
+    {
+      kind: 'machine',
+      name: 'nas',
+      title: 'nas',
+      enrolled: true,
+      cveFixes: [],
+      reading: { ...fresh, updates: [fix], ...reading },
+      ...row,
+    },
+    {
+      nowMs,
+      isTimerOn: true,
+      schedules: [every(7)],
+      isTimetableNew: false,
+      clusterHolds: [],
+      kernelSeriesDays: 60,
+      leadDays: 5,
+      isRefresh: true,
+      isRefreshFailing: false,
+      excusedUntilMs: {},
+      ...facts,
+    },
+  );
+}
+
+/** Returns the days on which the verdict changes. */
 function follow(describeDay: (day: number) => Day): string {
   const changes: [number, string][] = [];
   let excusedUntilMs = {};
   for (let day = 1; day < 100; day++) {
-    const nowMs = day * dayMs;
-    const { row, reading, ...facts } = describeDay(day);
-    const fresh = { readAtMs: nowMs, listsFetchedAtMs: knownValue(nowMs), restartReasons: knownValue([]), keptBack: [], heldPackages: [] };
-    const judged = judgeExposures(
-      {
-        kind: 'machine',
-        name: 'nas',
-        title: 'nas',
-        enrolled: true,
-        cveFixes: [],
-        reading: { ...fresh, updates: [fix], ...reading },
-        ...row,
-      },
-      {
-        nowMs,
-        isTimerOn: true,
-        schedules: [every(7)],
-        isTimetableNew: false,
-        clusterHolds: [],
-        kernelSeriesDays: 60,
-        leadDays: 5,
-        isRefresh: true,
-        isRefreshFailing: false,
-        excusedUntilMs,
-        ...facts,
-      },
-    );
+    const judged = judge(day, { excusedUntilMs, ...describeDay(day) });
     excusedUntilMs = Object.fromEntries(judged.flatMap((one) => Object.entries(one.excusedUntilMs)));
     const text = judged.map(({ level, cause }) => (level === 'overdue' || level === 'choice' ? `${level} ${cause}` : level)).join(' + ');
     if (text !== (changes.at(-1)?.[1] ?? '')) changes.push([day, text]);
@@ -145,3 +149,88 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
 ];
 for (const [what, describeDay, expected] of cases)
   test(`judges an exposure with ${what}`, () => assert.equal(follow(describeDay), expected));
+
+const hold = (from: number, to: number): Day => ({ clusterHolds: [{ fromMs: from * dayMs, untilMs: to * dayMs }] });
+const approved = (...days: readonly number[]): Day => ({ schedules: [every(7, { approvalsMs: days.map((day) => day * dayMs) })] });
+const outOfSupport: Day = { row: { release: { name: 'Debian 1', supportEndsOn: '1970-01-01' } }, reading: { updates: [] } };
+const pinned: Day = {
+  row: { fixHistory: { ...installed.fixHistory, open: [{ ...installed.fixHistory.open[0], name: 'proxmox-default-kernel' }] } },
+  reading: { kernelPin: { kernel: '6.14.11-4-pve', newest: '6.17.4-2-pve' } },
+};
+const reinstalls = { packages: ['curl'], firstSeenAtMs: dayMs, firstRunAtMs: dayMs, lastRunAtMs: 7 * dayMs };
+const unreadable = (obstacle?: MachineSchedule['obstacle']): Day => ({
+  row: { checkedAtMs: 10 * dayMs },
+  reading: { updates: [], readAtMs: dayMs },
+  schedules: [every(7), every(14, { obstacle })],
+});
+const newTimetable: Day = { schedules: [every(14)], isTimetableNew: true };
+
+const verdicts: readonly (readonly [what: string, day: number, Day, levelAndCause: string, runDay?: number])[] = [
+  ['nothing in the way', 2, {}, 'expected none', 7],
+  ['an exclusion', 2, { row: { exclusion: 'excluded' } }, 'row-only none'],
+  ['a stop', 2, { row: { isStopped: true } }, 'row-only none'],
+  ["a machine's hold over the next run", 2, { row: { hold: holdUntil(10) } }, 'expected machine-hold', 14],
+  ["a machine's hold that ends as a run starts", 2, { row: { hold: holdUntil(14) } }, 'expected machine-hold', 14],
+  ["a machine's hold that has just ended", 10, { row: { hold: holdUntil(10) } }, 'expected none', 14],
+  ['a hold of the cluster', 2, hold(0, 10), 'expected cluster-hold', 14],
+  ['a hold that begins with the next run', 2, hold(7, 10), 'expected none', 14],
+  ['a hold that begins after the next run', 2, hold(8, 10), 'expected none', 7],
+  ['a future hold without an end', 2, hold(5, Infinity), 'expected none', 7],
+  ['a package hold on a machine that is held for good', 2, { reading: held, row: { hold: { path: '/hold' } } }, 'choice package-hold'],
+  ['a setting that leaves it out', 10, { reading: { updates: [{ ...fix, skippedByConfig: true }] } }, 'choice setting', 7],
+  ['a release without support', 10, outOfSupport, 'choice out-of-support'],
+  ['a pinned kernel', 2, pinned, 'choice kernel-pin'],
+  ['a restart in the run that installs', 2, { row: installed }, 'expected none', 7],
+  ['a restart for what may be no fix', 10, { row: installed, reading: { marksNoFixes: true } }, 'choice manual-restart'],
+  ['a restart that no schedule does', 10, { row: installed, schedules: [every(7, { restarts: false })] }, 'choice manual-restart'],
+  ['a restart without any schedule', 10, { row: installed, schedules: [] }, 'overdue unscheduled'],
+  ['a schedule that only installs', 10, { schedules: [every(7, { restarts: false })] }, 'overdue none', 7],
+  ['an unreadable machine', 10, unreadable(), 'overdue unreadable'],
+  ['an unreadable machine and a paused run', 10, unreadable('paused-run'), 'overdue paused-run'],
+  ['an unreadable machine and a drain', 10, unreadable('drain'), 'overdue drain'],
+  ['an unreadable machine and a refused start', 10, unreadable('not-started'), 'overdue unreadable'],
+  ['a machine that only runs read', 5, { reading: { updates: [], readAtMs: dayMs } }, 'row-only no-refresh', 7],
+  ['a failing refresh that has not reached it', 10, { row: { checkedAtMs: dayMs }, isRefreshFailing: true }, 'overdue no-refresh', 7],
+  ['a failing refresh that has reached it', 10, { isRefreshFailing: true }, 'overdue none', 7],
+  ['a package that apt keeps back', 10, { reading: { keptBack: ['curl'] } }, 'overdue withheld', 7],
+  ['a missing approval', 2, withheld('not-approved'), 'expected withheld', 7],
+  ['a long trial on the lead node', 2, { ...withheld('lead-node'), leadDays: 8 }, 'expected withheld', 35],
+  ['a fix that does not stay', 10, { row: { reinstalls }, reading: { updates: [] } }, 'overdue undone', 7],
+  ['a reason to skip it', 10, { row: { skipReason: { why: 'it is locked' } } }, 'overdue skipped', 7],
+  [
+    'a guest that has just stopped',
+    10,
+    { row: { isStopped: true, runningSinceMs: 5 * dayMs, lastRunningAtMs: 9 * dayMs } },
+    'overdue off-during-runs',
+    7,
+  ],
+  ['a guest that was started before the run', 10, { row: { runningSinceMs: 5 * dayMs } }, 'overdue none', 7],
+  ['a timer that is on again for the run', 7, { wasTimerOff: true }, 'expected none', 7],
+  ['three schedules', 2, { schedules: [every(14), every(7), every(28)] }, 'expected none', 7],
+  ['a schedule that never starts', 10, { schedules: [every(7, { findStartAfter: () => Infinity })] }, 'overdue unscheduled'],
+  ['an edited timetable', 20, newTimetable, 'expected none', 28],
+  ['a timer that starts eight days before a run', 20, { ...newTimetable, wasTimerOff: true }, 'overdue timer-was-off', 14],
+  ['a timer that starts a week before a run', 21, { ...newTimetable, wasTimerOff: true }, 'expected none', 28],
+  ['an old approval that was renewed too late', 8, approved(0.5, 7), 'expected none', 14],
+  ['an approval from the moment of the fix', 2, approved(1), 'expected none', 7],
+  ['the approval of an earlier run', 2, approved(-1), 'expected none', 7],
+];
+for (const [what, day, state, expected, runDay] of verdicts)
+  test(`names the cause and the run of an exposure with ${what}`, () =>
+    assert.deepEqual(
+      judge(day, state).map(({ level, cause, run }) => [`${level} ${cause}`, run && run.atMs / dayMs]),
+      [[expected, runDay]],
+    ));
+
+for (const [what, state, expected] of [
+  ['an ordinary fix', {}, {}],
+  ['a held package', { reading: held }, { 'machine/nas/curl': 864_000_000 }],
+  ['a release without support', outOfSupport, { 'machine/nas/out-of-support': 864_000_000 }],
+  ['a wait for the lead node', withheld('lead-node'), { 'machine/nas/curl': 864_000_000 }],
+  [
+    'such a wait during a hold',
+    { ...withheld('lead-node'), ...hold(0, 20) },
+    { 'machine/nas/curl': 864_000_000, 'machine/nas/curl/wait': 864_000_000 },
+  ],
+] as const)
+  test(`returns the excuses of ${what}`, () => assert.deepEqual(judge(10, state)[0]?.excusedUntilMs, expected));

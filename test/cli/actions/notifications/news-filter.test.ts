@@ -536,3 +536,70 @@ test('a retry keeps the warnings of the machines that it leaves out', async () =
   await site.finish({ completedMachines: [wiki] });
   assert.deepEqual(await site.finish(withWarnings('a')), []);
 });
+
+const reminder = 'error: still open: ct 110 (wiki), needs repair';
+for (const [what, schedule, endsProblem, isReminded] of [
+  ['a routine result', nightly, false, true],
+  ['a routine result that ends a problem', nightly, true, false],
+  ['a monthly result', monthly, false, false],
+] as const)
+  test(`${what} is ${isReminded ? '' : 'not '}followed by a reminder that is due`, async () => {
+    const site = new Site();
+    const damage = buildProblem('damage', { run: 'earlier' });
+    site.problems = [damage, ...(endsProblem ? [buildProblem('unpatched', { machine: 'nas', vmid: 111 })] : [])];
+    await site.refresh();
+    await site.clock.pass(7 * dayMs);
+    site.problems = [damage];
+    const sent = await site.call(async (filter) => [
+      ...(await filter.filterResult(message, { ...timerRun, ...withTurn(), schedule }, 'if-news')),
+      ...(await filter.listProblemMessages(message)),
+    ]);
+    assert.deepEqual(sent.slice(1), isReminded ? [reminder] : []);
+  });
+
+const skippedWork = buildFinding('skipped-work', 'warning');
+const patchedAround = { plan: upgradePlan, nodeLimits: [{ ...obstacle, nodes: ['pve2'], skips: 'reboot' }] } as const;
+
+test('a nightly notice warns of an obstacle once, until a run has no longer had to patch around it', async () => {
+  const site = new Site();
+  const warning = ['warning: outcome'];
+  const announce = (...findings: readonly Finding[]) => site.announce({ findings }, { severity: 'warning' });
+  assert.deepEqual([await announce(skippedWork), await announce(skippedWork, buildFinding('backups', 'info'))], [warning, routine]);
+  await site.finish(patchedAround);
+  assert.deepEqual(await announce(skippedWork), routine);
+  await site.finish({ plan: upgradePlan });
+  assert.deepEqual([await announce(skippedWork), await announce({ ...skippedWork, subject: 'pve3' })], [warning, warning]);
+});
+
+test('a run that has patched around an obstacle still ends the other notices and refusals', async () => {
+  const site = new Site();
+  const blocked = { findings: [buildFinding('quorum', 'blocker')] };
+  await site.announce(blocked);
+  await site.refuse(['skipped-work/pve2']);
+  await site.finish(patchedAround);
+  assert.deepEqual([await site.announce(blocked), await site.refuse(['skipped-work/pve2'])], [info, error]);
+});
+
+for (const [first, schedule, second, expected] of [
+  ['missed', 'default', 'schedule/cluster', ['missed']],
+  ['missed', 'default', 'quorum', ['missed', 'quorum']],
+  ['missed', 'monthly', 'schedule/cluster', ['missed', 'schedule/cluster']],
+  ['quorum', 'default', 'schedule/cluster', ['quorum', 'schedule/cluster']],
+] as const)
+  test(`after ${first} of one schedule and ${second} of ${schedule}, the reminder lists ${expected.join(' and ')}`, async () => {
+    const site = new Site();
+    await site.refuse([first]);
+    await site.refuse([second], { schedule });
+    await site.refresh(7);
+    const keys = site.last[0]?.facts.map(({ value }) => /rechecked ([\w/]+)/.exec(String(value))?.[1]);
+    assert.deepEqual(keys, expected);
+  });
+
+test('each further version that has broken another guest is news', async () => {
+  const site = new Site();
+  const announce = (to: string) =>
+    site.announce({
+      plan: { ...emptyPlan, machines: [planTurn(['upgrade'], { suspects: [{ name: 'nginx', to, brokenMachines: ['nas'] }] })] },
+    });
+  assert.deepEqual([await announce('2'), await announce('3')], [info, info]);
+});
