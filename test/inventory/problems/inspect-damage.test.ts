@@ -8,6 +8,7 @@ import {
 } from '../../../src/inventory/problems/inspect-damage.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { EngineHarness } from '../../engine/harness.ts';
+import { buildTurnEvents } from '../../stages/os-patching/backup/backup-turn.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
 import { startCrashLoop } from '../../../sim/faults/crashing-service.ts';
 import { buildNodeHealthBaseline } from '../../../src/stages/pve/discovery/nodes/node-selectors.ts';
@@ -172,4 +173,16 @@ test('does not call a service repaired that has only just come out of a crash lo
   assert.deepEqual((await harness.drive(inspectPatchedMachine(turn.step, [], harness.context))).regressions, [
     'its services have not stayed up for long enough yet',
   ]);
+});
+
+test('a mount counts as removed only if it is neither mounted nor in fstab', async () => {
+  const { harness, turn } = await createGuestWithBaseline();
+  const mounts = ['/', '/data', '/old'];
+  const baseline = { mounts, lasting: mounts.map((path) => `mounts ${path}`) };
+  await harness.record(...buildTurnEvents({ done: ['look', 'upgrade'], baseline, end: { failed: true } }));
+  harness.faults.arm({
+    command: 'cat /etc/fstab',
+    does: { kind: 'exits', exitCode: 0, stdout: '/dev/sdb1 /data ext4 defaults\n', stderr: '' },
+  });
+  assert.deepEqual((await harness.drive(inspectPatchedMachine(turn.step, 'now', harness.context))).removedByRun, ['mounts /old']);
 });

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { FaultContext } from '../../../sim/faults/fault.ts';
+import { poolFaults } from '../../../sim/faults/pool.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import { readMachineRecords, readOpenProblems } from '../../../src/engine/records/record-store.ts';
 import { reviewOpenProblems } from '../../../src/inventory/problems/review-problems.ts';
 import { collectInventory } from '../../../src/inventory/refresh.ts';
-import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import { knownValue, unknownValue, valueOrDefault } from '../../../src/model/query-result.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 import type { UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
+import { EngineHarness } from '../../engine/harness.ts';
 import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
 import { BackupTurn, firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
@@ -59,6 +62,17 @@ const patched = (result: 'verified' | 'work-left' | 'failed', gapAtMs = 4): Part
 });
 const late: Review = { turn: { isLate: true, verdict: 'broken' } };
 const justPatched = (run: string): Partial<MachineRecord> => ({ lastTurn: { run, atMs: Date.UTC(2026, 2, 1, 4), result: 'verified' } });
+const fillPool: Review = {
+  change: ({ harness }) => poolFaults.isUsedTo('zfs', 'pve2', 100).inject({ world: harness.world } as FaultContext),
+};
+const backups = ['a', 'b'].map((name) => ({
+  run: name,
+  name,
+  atMs: 0,
+  state: 'kept' as const,
+  backup: { storage: 'nas', node: 'pve2', leftOut: [] },
+}));
+const wantsRollbackTo = (copy: string): Review => ({ turn: { isRollbackWanted: true, copies: [copy] }, record: { copies: backups } });
 const node = { title: 'pve3', guest: undefined };
 
 const reviews: readonly (readonly [what: string, review: Review, expected: RegExp])[] = [
@@ -76,6 +90,12 @@ const reviews: readonly (readonly [what: string, review: Review, expected: RegEx
     { record: { unverified: [buildUnverifiedTurn('broken'), { ...buildUnverifiedTurn('unknown'), run: firstRun }] } },
     /^damage/,
   ],
+  ['passes, but that a person wants to roll back', wantsRollbackTo('a'), /^damage, unconfirmed$/],
+  ['passes, and has lost the copy that a person wanted', wantsRollbackTo('gone'), /^none$/],
+  ['passes, and still has its copy', { turn: { copies: ['a'] }, record: { copies: backups } }, /^none$/],
+  ['has failed on a pool that is still full', { ...fillPool, turn: { faultyPool: 'pve2/zfs' } }, /^damage, .*zfs/],
+  ['has failed on a pool that has room again', { turn: { faultyPool: 'pve2/zfs' } }, /^none$/],
+  ['passes on a full pool that was not the cause', fillPool, /^none$/],
   ['has passed before', { ...stop, turn: { verdict: 'passed' } }, /^none/],
   [
     'cannot be inspected',
@@ -188,4 +208,53 @@ test('only a full refresh lists the storage of a backup that a problem offers', 
     await harness.drive(reviewOpenProblems(harness.runtime, cluster, given));
     assert.equal(harness.countCommands(/\bnas\b/), given === undefined ? 0 : 1);
   }
+});
+
+for (const [what, vmid, isOff] of [
+  ['ends once the setting is on again', 120, false],
+  ['stays while only another guest has the setting', 121, true],
+] as const)
+  test(`the problem of a guest without "Start at boot" ${what}`, async () => {
+    const harness = await EngineHarness.fromScenario(
+      "guests: { 120: { on: pve2, config: { onboot: '1' } }, 121: { on: pve2, config: { onboot: '0' } } }",
+    );
+    const autostartOff = { cause: 'it does not start at boot', advice: [], sinceMs: 1, run: firstRun };
+    const machines = [{ title: `vm ${vmid}`, guest: { kind: 'qemu', vmid }, autostartOff }];
+    harness.disk.files.set('inventory/machines.json', JSON.stringify({ machines }));
+    await harness.drive(reviewOpenProblems(harness.runtime, harness.context.getClusterState()));
+    const records = await readMachineRecords(harness.runtime.ports.store);
+    assert.deepEqual(
+      records.filter(({ guest }) => guest?.vmid === vmid).map((record) => record.autostartOff !== undefined),
+      [isOff],
+    );
+  });
+
+for (const [hasEnded, expected] of [
+  [false, /^it was skipped for an obstacle, and a later run has not ended$/],
+  [true, /pve3/],
+] as const)
+  test(`${hasEnded ? 'names' : 'does not name'} the new obstacle of a node while ${hasEnded ? 'no' : 'a'} run is unfinished`, async () => {
+    const harness = await EngineHarness.fromScenario('{}');
+    const { runtime } = harness;
+    if (hasEnded) await harness.record({ type: 'run.finished', patched: [], left: [] });
+    const unfinished = [
+      { ...buildFailedCommand(), work: 'packages', result: 'skipped', obstacle: { checks: ['online'], headline: 'earlier' } },
+    ];
+    harness.disk.files.set('inventory/machines.json', JSON.stringify({ machines: [{ title: 'pve3', unfinished }] }));
+    harness.faults.arm({ host: 'pve3', times: Infinity, does: { kind: 'fails', as: 'unreachable', when: 'before' } });
+    const before = await harness.drive(harness.context.refreshClusterState());
+    const cluster = { ...before, nodes: before.nodes.map((one) => ({ ...one, online: one.name !== 'pve3' })) };
+    const { inventory } = await harness.drive(collectInventory(runtime, cluster, { fetchLists: false }));
+    await harness.drive(reviewOpenProblems(runtime, cluster, inventory));
+    assert.match((await readMachineRecords(runtime.ports.store))[0]?.unfinished?.[0]?.cause ?? '', expected);
+  });
+
+test('a guest whose status cannot be read has not passed', async () => {
+  const { turn, harness, events } = await createGuestWithBaseline();
+  await turn.addRun(firstRun, events);
+  await storeCopies(turn, [], { unverified: [{ ...buildUnverifiedTurn('broken'), run: firstRun }] });
+  const cluster = harness.context.getClusterState();
+  const guests = knownValue(valueOrDefault(cluster.guests, []).map((guest) => ({ ...guest, status: unknownValue('its node is silent') })));
+  await harness.drive(reviewOpenProblems(harness.runtime, { ...cluster, guests }));
+  assert.equal((await readMachineRecords(harness.runtime.ports.store))[0]?.unverified?.[0]?.evidence, 'it is not running');
 });
