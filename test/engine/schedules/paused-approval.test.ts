@@ -58,6 +58,13 @@ const cases: readonly (readonly [what: string, runs: readonly StoredRun[], expec
   ],
   ['a finished retry', [paused, retry(plan(guestsOnly), finished)], 'waiting', '08:00'],
   ['a paused retry', [paused, retry(plan(guestsOnly), damage)], 'waiting', '08:00'],
+  [
+    'a paused retry that skips approved work',
+    [paused, retry(plan({ ...guestsOnly, skippedMachines: [{ subject: 'db', why: '', hasApprovedWork: true }] }), damage)],
+    'waiting',
+    '08:00',
+  ],
+  ['a run of only guests', [run(plan({ nodePlans: [] }), damage)], 'waiting'],
   ['a cancelled retry', [paused, retry(cancelled)], 'waiting', '08:00'],
   ['a refused retry', [paused, retry({ ...cancelled, refused: 'no' })], '10:00 without pve3', '06:20'],
   ['a postponed retry', [paused, retry(plan(guestsOnly), endTurn('db'), postponed)], '10:00 without db,pve3', '08:00'],
