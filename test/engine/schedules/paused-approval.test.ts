@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listSchedules } from '../../../src/config/schedules.ts';
+import { readWorkBesidePausedRun } from '../../../src/engine/schedules/paused-approval.ts';
 import type { Plan } from '../../../src/model/plan/plan.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildTestMachinePlan, buildTestPlan } from '../../builders/plans.ts';
+import { at } from './schedule-site.ts';
 import {
   approval,
   byTimer,
@@ -91,4 +94,17 @@ test('nothing is due after a withdrawal, or if the schedule needs no approval', 
   site.files.delete('used-approval.json');
   assert.equal(await describeRetry(site), 'waiting');
   assert.equal(await describeRetry(await createSite([paused], config.replace('approved-plans', 'any-plan'))), 'waiting');
+});
+
+test('nothing is due beside the paused run if the journal of its retry is damaged', async () => {
+  const site = await createSite([paused, retry(plan(guestsOnly), endTurn('db'), postponed)], config);
+  site.damageJournal('20260301-0400-0002');
+  const { store } = site.runtime.ports;
+  const [schedule] = listSchedules(site.runtime.config);
+  assert.ok(schedule);
+  const runs = [
+    { run: '20260301-0400-0001', beganAtMs: at('06:10') },
+    { run: '20260301-0400-0002', beganAtMs: at('08:10') },
+  ];
+  assert.deepEqual(await readWorkBesidePausedRun(store, schedule, runs, at('08:00')), { kind: 'in-progress' });
 });
