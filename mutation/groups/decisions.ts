@@ -58,6 +58,7 @@ export const decisionsGroup: AreaGroup = {
     'engine/health/system-health': ['test/engine/health/health-probes.test.ts'],
     'engine/health/read-workloads': ['test/stages/os-patching/health/autostart.test.ts'],
     'gates/machine-health/crash-loops': ['test/stages/os-patching/verdict/verdict.test.ts'],
+    'model/plan/machine-steps': ['test/model/plan/step-disruption.test.ts'],
     'model/secrets/public-form': ['test/secrets/public-form.test.ts'],
     'model/packages/library-renames': ['test/model/library-renames.test.ts'],
     'gates/admission/admission': ['test/gates/admission/admission-while-drained.test.ts'],

@@ -32,6 +32,9 @@ for (const [removed, added, expected] of [
   ['libpam0g', 'libpam1', true],
   ['libgtk-3-media1', 'libgtk-4-media1', false],
   ['libvirt-daemon', 'libvirt0', false],
+  ['libnvidia-compute-550', 'libnvidia-compute-580', false],
+  ['libnvidia-egl-wayland1', 'libnvidia-egl-wayland2', true],
+  ['libnvidia-nscq-1', 'libnvidia-nscq-2', true],
 ] as const)
   test(`${added} ${expected ? 'replaces' : 'does not replace'} ${removed}`, () => assert.equal(isAllowed(removed, added), expected));
 

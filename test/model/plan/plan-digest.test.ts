@@ -10,6 +10,7 @@ import {
 } from '../../../src/model/plan/plan-digest.ts';
 import type { WithholdingCause } from '../../../src/model/packages/package-set.ts';
 import type { DisruptedGuest, MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
+import type { RollbackSave } from '../../../src/model/plan/rollback-save.ts';
 import type { ExporterRef, MachineStep, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
 import { maskPlannedHook } from '../../../src/model/hooks/hook-secrets.ts';
 import {
@@ -513,3 +514,35 @@ for (const [what, before, after] of [
       listChangedPlanDetails(before, after, false).map((difference) => [difference.change, difference.what]),
       [['new', what]],
     ));
+
+const withMachineSteps = (...steps: readonly MachineStep[]): Plan => buildTestPlan({ machines: [buildTestMachinePlan({ steps })] });
+
+test('keeps the digest if a disk has come to need the step free-space', () => {
+  const [freeSpace, upgrade] = [buildMachineStep('guests:free-space'), buildMachineStep('guests:upgrade')];
+  assert.deepEqual(describe(withMachineSteps(upgrade), withMachineSteps(freeSpace, upgrade)), []);
+});
+
+test('covers how a rollback saves the present state, once for the whole rollback', () => {
+  const saving = (save: RollbackSave): Plan =>
+    withMachineSteps({ ...buildMachineStep('guests:save-state'), save }, { ...buildMachineStep('guests:roll-back'), save });
+  const backup = { kind: 'backup', storage: 'usb', leftOut: [] } as const;
+  const listChanges = (before: RollbackSave, after: RollbackSave) => diffPlans(saving(before), saving(after)).map(({ change }) => change);
+  assert.deepEqual(listChanges({ kind: 'snapshot' }, { kind: 'none', why: 'tank is full' }), ['gone', 'new']);
+  assert.deepEqual(listChanges(backup, { ...backup, storage: 'nas' }), ['gone', 'new']);
+  assert.deepEqual(listChanges(backup, { ...backup, leftOut: ['mp0'] }), ['gone', 'new']);
+  assert.deepEqual(listChanges(backup, { ...backup, usuallyS: 60 }), []);
+  assert.deepEqual(
+    diffPlans(withMachineSteps(buildMachineStep('guests:save-state'), buildMachineStep('guests:roll-back')), saving({ kind: 'snapshot' })),
+    [{ change: 'new', about: 'ct 201 (dns)', what: 'its present state is saved in a second snapshot first, which stays for a week' }],
+  );
+});
+
+test('does not count the kernel that the first plan installs on the same node as a changed detail', () => {
+  const set = buildPackageSet({ changes: [{ ...kernel, name: 'proxmox-kernel-6.17.4-2-pve-signed' }] });
+  const before = buildTestPlan({ nodePlans: [buildTestNodePlan({ set }), buildTestNodePlan({ node: 'pve1' })] });
+  const steps = [buildNodeStep('reboot', { expectedKernel: '6.17.4-2-pve' })];
+  const after = buildTestPlan({ nodePlans: [buildTestNodePlan({ steps }), buildTestNodePlan({ node: 'pve1', steps })] });
+  assert.deepEqual(listChangedPlanDetails(before, after, false), [
+    { change: 'new', about: 'pve1', what: 'is currently set to boot kernel 6.17.4-2-pve' },
+  ]);
+});

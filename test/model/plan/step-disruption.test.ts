@@ -26,6 +26,12 @@ for (const [kinds, disruption, treatment] of [
   [inStage('restart', 'shut-down', 'save-state', 'roll-back'), { machine: 'down' }, 'gated'],
   [inStage('close', 'upgrade', 'dnf-upgrade', 'apk-upgrade', 'update-app'), { machine: 'affected', interruptsClients: true }, 'gated'],
   [['guests:upgrade', 'guests:update-app'], { machine: 'affected', interruptsClients: true }, 'gated'],
+  [inStage('look', 'precheck', 'free-space', 'vzdump', 'snapshot', 'settings', 'clean-up'), { machine: 'affected' }, 'disruptive'],
+  [inStage('agent', 'agent-device', 'ha-off', 'ha-on'), { machine: 'affected' }, 'disruptive'],
+  [inStage('prelook', 'drop-backup'), {}, 'harmless'],
+  [['unifi:backup', 'unifi:calm', 'unifi:upgrade'], { machine: 'affected' }, 'disruptive'],
+  [['certificates:issue', 'certificates:deploy', 'certificates:back', 'certificates:tidy'], {}, 'harmless'],
+  [['exporters:install', 'exporters:scrape', 'exporters:put-back', 'exporters:switch-off'], {}, 'harmless'],
   [['guests:fetch', 'machines:added-by-a-later-release'], { machine: 'affected' }, 'disruptive'],
 ] as const)
   test(`treats as ${treatment}: ${kinds.join(', ')}`, () => {
@@ -41,6 +47,17 @@ test('treats the steps for certificates and exporters as harmless', () => {
   assert.deepEqual(getStepDisruption(createStep('certificates:deploy', { certificate: 'web' })), {});
   assert.deepEqual(getStepDisruption(createStep('exporters:install', { exporter: { kind: 'node' } })), {});
 });
+
+test('treats a name that is disruptive elsewhere as harmless for a certificate or an exporter', () => {
+  assert.deepEqual(getStepDisruption(createStep('certificates:added-by-a-later-release', { certificate: 'web' })), {});
+  assert.deepEqual(getStepDisruption(createStep('exporters:settings', { exporter: { kind: 'node' } })), {});
+});
+
+test('a backup interrupts the clients of a guest only if it freezes the guest for a copy', () =>
+  assert.deepEqual(
+    ['moment', 'copy'].map((freeze) => getStepDisruption(createStep('guests:vzdump', { backup: { freeze } }))),
+    [{ machine: 'affected' }, { machine: 'affected', interruptsClients: true }],
+  ));
 
 test('every gated step of every stage reports what depends on its machine', () => {
   const { nodes, later } = patchRunStages;
