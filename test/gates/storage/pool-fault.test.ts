@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findPoolFault, type PoolCondition, type PoolFault, type PoolState } from '../../../src/gates/storage/pool-fault.ts';
+import {
+  describeEarlierOverflow,
+  findPoolFault,
+  type PoolCondition,
+  type PoolFault,
+  type PoolState,
+} from '../../../src/gates/storage/pool-fault.ts';
 import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
 import { gib, mib } from '../../../src/model/text/format.ts';
 import { withPlainText } from '../../support/plain-text.ts';
@@ -52,3 +58,10 @@ test('finds a fault behind a healthy pool and an unreadable one', () => {
 });
 
 test('calls no pool full with a limit of 0', () => assert.equal(findPoolFault([pool({ kind: 'plain', freeBytes: 0 })], 0), undefined));
+
+test('describes a pool that has room again under the same key as a full one', () =>
+  assert.deepEqual(describeEarlierOverflow({ node: 'pve1', storage: 'tank' }), {
+    faultyPool: 'pve1/tank',
+    why: 'storage tank on pve1 was full for a while',
+    remedy: 'find out what has filled that storage, and check its other guests for lost writes',
+  }));
