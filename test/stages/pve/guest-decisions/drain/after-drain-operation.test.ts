@@ -3,6 +3,7 @@ import { decideGuestActions } from '../../../../../src/stages/pve/guest-decision
 import type { FailedGuestOperation, GuestOperationResult } from '../../../../../src/stages/pve/guest-decisions/situation.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { GuestConfig } from '../../../../../src/model/guests/guest.ts';
 import { node } from '../../../../builders/cluster.ts';
 import {
   buildDrainSituation,
@@ -294,6 +295,26 @@ testResults([
     'remember 101 failures=...',
     ...lost,
   ],
+]);
+
+function refusesWith(title: string, end: 'failed' | 'timed-out', configFacts: Partial<GuestConfig>, advice: string) {
+  const earlier = [operation('start 101 pve1', 'arrived', 50), operation('start 101 pve1', 'arrived', 40)];
+  const both = [on('pve1', 100, { configFacts: { startOrder: 9 } }), on('pve1', 101, { configFacts })];
+  const evidence = end === 'failed' ? 'boom' : 'boom; it may still shut down';
+  const pause = `pause drain.refused: vm 101 is still on pve1: it failed to shut down | ${evidence} | ${advice}`;
+  return [title, { ...shutdown(end, 11, ...earlier), ...again, guests: both }, stayed(), second, pause] as const;
+}
+
+const raise = 'if it is only slow, raise its shutdown timeout on pve1: qm set 101 --startup';
+testResults([
+  refusesWith('a slow guest is advised a timeout of ten minutes', 'timed-out', {}, `${raise} down=600; otherwise shut vm 101 down...`),
+  refusesWith(
+    'or twice its own, with its order and delay',
+    'timed-out',
+    { startOrder: 2, startDelayS: 30, shutdownS: 400 },
+    `${raise} order=2,up=30,down=800; otherwise shut vm 101 down...`,
+  ),
+  refusesWith('a guest that will not stop any more is advised no timeout', 'failed', {}, 'shut vm 101 down from inside the guest...'),
 ]);
 
 const guests = [on('pve1', 101)];
