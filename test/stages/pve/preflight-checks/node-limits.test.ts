@@ -117,3 +117,54 @@ test('an obstacle remains while its check still blocks that node or all nodes', 
 test('skipping one node does not hide a blocker that concerns all nodes', () => {
   assert.deepEqual(decide(healthy, [block('ceph'), block('repositories')]), ['all pve1,pve2,pve3: ceph']);
 });
+
+const encrypted = node('pve2', { facts: { ...due, unlockedItems: knownValue([{ kind: 'luks', name: 'data' }]) } });
+const locked = guest(103, { node: 'pve3', lock: 'migrate' });
+
+for (const [what, guests, expected] of [
+  ['nothing else is in the way', [web], [['pve2', true]]],
+  [
+    'a guest of another node is in the way',
+    [web, locked],
+    [
+      ['pve2', true],
+      ['pve3', undefined],
+    ],
+  ],
+  ['one of its guests cannot move', [web, localDisk], [['pve2', undefined]]],
+] as const)
+  test(`a node that would need unlocking ${expected[0][1] ? 'may' : 'may not'} be drained if ${what}`, () => {
+    const limits = decideNodeLimits(clusterState({ nodes: [pve1, encrypted, pve3], guests }), plain, { only: [], refreshed: true });
+    assert.deepEqual(
+      limits.map(({ nodes, allowsDrain }) => [nodes.join(), allowsDrain]),
+      expected,
+    );
+  });
+
+test('a missing driver skips only the reboot', () => {
+  assert.equal(
+    findLimitOfNode('pve2', [block('next-boot', 'pve2', { key: { kind: 'dkms', names: ['r8168'] } })], healthy, plain)?.skips,
+    'reboot',
+  );
+});
+
+test('a restart risk lasts only if it takes a setting to end it', () => {
+  const isLasting = (more: Partial<Finding>) => findLimitOfNode('pve2', [block('restart-risk', 'pve2', more)], healthy, plain)?.isLasting;
+  assert.deepEqual([isLasting({ fixes: [{ how: 'allow such restarts' }] }), isLasting({})], [true, undefined]);
+});
+
+test('does not advise skipping a node that is skipped anyway', () => {
+  const hint = '; to patch the other nodes meanwhile, set nodes.pve2.patch: false';
+  const blockers = [block('a', 'pve2', { advice: `free some space${hint}` }), block('b', 'pve2', { advice: '' }), block('c')];
+  assert.equal(String(summarizeBlockers(blockers).advice), 'free some space; fix it');
+});
+
+test('a node whose pool is being resilvered is neither rebooted nor drained', () => {
+  const pool = { name: 'tank', state: 'DEGRADED', condition: 'healing', status: '', action: '', evidence: '21% done' } as const;
+  const healing = node('pve2', { facts: { ...due, zfs: knownValue({ kind: 'unhealthy', text: '', pools: [pool] }) } });
+  const limits = decideNodeLimits(clusterState({ nodes: [pve1, healing, pve3] }), plain, { only: [], refreshed: true });
+  assert.deepEqual(
+    limits.map(({ skips, checks, allowsDrain }) => [skips, checks, allowsDrain]),
+    [['reboot', ['zfs'], undefined]],
+  );
+});
