@@ -4,7 +4,7 @@ import { knownValue } from '../../../../../src/model/query-result.ts';
 import { clusterState, config, node } from '../../../../builders/cluster.ts';
 import { beforeNodeScope, type CheckInput } from '../check-table.ts';
 import { testFindings } from '../finding-table.ts';
-import { forRollback } from '../../../../builders/run-spec.ts';
+import { forDrain, forRollback } from '../../../../builders/run-spec.ts';
 
 const [old, current] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const kernel = (running: string, expected = running) => knownValue({ running, expected, pinned: false, installed: [running, expected] });
@@ -32,4 +32,21 @@ testFindings('node-health', [
   ['does not advise a rollback during one', { ...build(), config: { ...config(), ...forRollback(rollback) } }],
   ['leaves an offline node to the check online', build({ online: false, host: { answered: false, code: 'unreachable', why: 'no route' } })],
   ['warns although another kernel has failed on another node', build({}, kernel(old, other), failedOnPve2), warning],
+]);
+
+const damaged = (...damagedNodes: readonly string[]): CheckInput => ({
+  cluster: { ...clusterState({ nodes: [node('pve1'), node('pve2'), node('pve3')] }), damagedNodes },
+});
+const unverified = /^warning pve2: pve2 has not passed its checks since its update \| .* \| .*proxroll updates pve2 --accept$/;
+
+testFindings('node-health', [
+  ['warns about a damaged node', damaged('pve2'), unverified],
+  ['does not warn about a damaged node in a run of only that node', { ...damaged('pve2'), scope: { when: 'start', only: ['pve2'] } }],
+  ['does not warn about a damaged node before a drain', { ...damaged('pve2'), config: { ...config(), ...forDrain('pve1') } }],
+  [
+    'names a damaged node only once if it also got worse',
+    { cluster: { ...build().cluster, damagedNodes: ['pve2', 'pve3'] } },
+    warning,
+    unverified,
+  ],
 ]);
