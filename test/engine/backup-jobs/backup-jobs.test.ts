@@ -35,6 +35,17 @@ test('finds the guests of each job, including those whose pool is unknown', asyn
   assert.deepEqual(result.known && result.value.map(({ vmids }) => vmids), [[101, 103], [102], [103]]);
 });
 
+test('reads the jobs on the local node, without SSH', async () => {
+  const runtime = createRuntime();
+  const hosts: unknown[] = [];
+  const run: Runtime['ports']['shell']['run'] = (host, ...rest) => {
+    hosts.push(host);
+    return runtime.ports.shell.run(host, ...rest);
+  };
+  await readBackupJobs(cluster, { ...runtime, ports: { ...runtime.ports, shell: { ...runtime.ports.shell, run } } });
+  assert.deepEqual(hosts, [{ name: 'pve1', own: true }]);
+});
+
 test("lists the jobs that a drain or a guest's upgrade could disturb", async () => {
   const steps: readonly MachineStep[] = [{ ...buildMachineStep('guests:upgrade'), guest: { kind: 'qemu', vmid: 101 } }];
   assert.deepEqual(await listAffected(), ['listed']);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { runQueries } from '../../../src/clients/core/query.ts';
 import { readWorkloads, workloadQueries } from '../../../src/engine/health/read-workloads.ts';
 import type { WorkloadId, WorkloadReading } from '../../../src/model/health/workload.ts';
+import { unknownValue } from '../../../src/model/query-result.ts';
 import { createAnsweringHost, type Answers } from '../../support/answering-host.ts';
 
 function unit(id: string, fields = ''): string {
@@ -132,6 +133,12 @@ test('an engine that does not answer matters only if it is in use, or a containe
   ]);
   assert.deepEqual(await list('container', { 'docker ps': '', 'docker inspect': 1 }), []);
   assert.deepEqual(await list('container', { 'docker ps': '', 'docker inspect': container('app', 'exited') }, app), ['app: stopped, boot']);
+});
+
+test('the containers are unknown if an engine hangs, even if no service shows that it is in use', async () => {
+  const host = createAnsweringHost('shop', { ...listUnits(unit('web.service')), 'list-units': '' });
+  const first = { ...(await runQueries(host, workloadQueries)), docker: unknownValue('docker ps timed out') };
+  assert.deepEqual((await readWorkloads(host, first)).container, { known: false, why: 'docker ps timed out' });
 });
 
 test("Podman's containers start at boot with podman-restart.service", async () => {
