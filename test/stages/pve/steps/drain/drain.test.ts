@@ -326,3 +326,29 @@ test('announces the reboot only after the guest that was stuck has stopped', asy
     [104, 'reboot.announced', 102],
   );
 });
+
+test('deletes the kept snapshot of a planned guest before it asks whether the guest can move', async () => {
+  const harness = await EngineHarness.fromScenario(`
+storages: { thin: { type: lvmthin, content: images } }
+guests: { 102: { storage: thin } }
+config: { guests: { policy: { 102: migrate-with-disks } } }`);
+  const [run, name] = ['20260228-0400-0000', 'proxroll-20260228-0400-0000'];
+  const copy = {
+    run,
+    name,
+    atMs: Date.UTC(2026, 1, 28, 4),
+    state: 'kept',
+    retention: { reason: 'verified-update', untilMs: Date.UTC(2026, 2, 3) },
+  };
+  const machines = [{ title: 'vm 102 (db)', guest: { kind: 'qemu', vmid: 102, name: 'db' }, copies: [copy] }];
+  harness.disk.files.set('inventory/machines.json', JSON.stringify({ machines }));
+  await harness.runByHand('pve2', 'qm', 'snapshot', '102', name);
+  await harness.resume();
+  const out = [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve3', bytes: 1 }];
+  const nodePlans = [buildTestNodePlan({ node: 'pve3' }), buildTestNodePlan({ node: 'pve2', steps: [drain], out })];
+  await harness.record({ type: 'plan.made', plan: buildTestPlan({ nodePlans }) });
+  let snapshots: readonly string[] | undefined;
+  harness.beforeCommand(/pvesh get \S+\/migrate/, () => (snapshots = [...harness.world.guest(102).snapshots]));
+  await runDrain(harness);
+  assert.deepEqual([describeGuest(harness), snapshots], ['running on pve3', []]);
+});
