@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { replayJournalEntries } from '../../../src/engine/journal/run-state-reducer.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
-import { findCopyOfTurn, addCopiesOfRun } from '../../../src/engine/records/run-copies.ts';
+import { findCopyOfTurn, addCopiesOfRun, hasChangedSoftware, listCopiesBeforeTurn } from '../../../src/engine/records/run-copies.ts';
 import type { CopyCheck, GuestCopy } from '../../../src/model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../src/model/records/machine-record.ts';
 import type { RunEvent } from '../../../src/model/run/event.ts';
@@ -187,3 +187,32 @@ const turnCopies: readonly (readonly [what: string, events: readonly RunEvent[],
 for (const [what, events, expected] of turnCopies)
   test(`a turn with ${what} leaves ${expected === undefined ? 'no' : 'a'} copy`, () =>
     assert.deepEqual(findCopyOfTurn(title, buildState(...events)), expected));
+
+for (const [what, events, expected] of [
+  ['an upgrade', turn(), true],
+  ['a command that has installed something', command('2.1'), true],
+  ['a command that has changed nothing', command('unchanged'), false],
+  ['a command that declined', command('declined'), false],
+  ['a restart alone', turn({ done: ['restart', 'prove'] }), false],
+  ['an upgrade that never began', turn({ done: ['vzdump'], waiting: ['upgrade'] }), false],
+] as const)
+  test(`${what} ${expected ? 'changes' : 'does not change'} a guest's software`, () =>
+    assert.equal(hasChangedSoftware(title, buildState(...events)), expected));
+
+const saved = { reason: 'saved-state', untilMs: 900 } as const;
+
+test("the snapshot of a person's rollback is the last way back, and a saved state is none", () => {
+  const guestRollback = { title, stage: 'guests', guest, snapshot: 'b', snapshotAtMs: 1, runs: ['run-b'], updates: [] } as const;
+  const state = { ...buildState(), guestRollback };
+  const copies = [a, b, copy('c'), copy('c', { name: 'saved', retention: saved })];
+  assert.deepEqual(listCopiesBeforeTurn({ title, copies }, state), ['a', 'c', 'b']);
+  assert.deepEqual(listCopiesBeforeTurn({ title: 'ct 121', copies }, state), ['a', 'b', 'c']);
+});
+
+test('a copy keeps its retention when it is checked again', () => {
+  const { copies } = addCopiesOfRun({ title, copies: [copy('a', { retention: saved })] }, buildState(check(a, 'undeletable')));
+  assert.deepEqual(
+    copies?.map(({ state, retention }) => [state, retention]),
+    [['undeletable', saved]],
+  );
+});

@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { RunContext } from '../../../../../src/engine/context/run-context.ts';
 import { createWaitContext } from '../../../../../src/engine/waiting/wait.ts';
 import type { Clock } from '../../../../../src/ports/clock.ts';
-import { listAwaitedWriters, readSambaWriters } from '../../../../../src/stages/pve/discovery/storage/share-writers.ts';
+import { listAwaitedWriters, readSambaWriters, warnOfCutTransfers } from '../../../../../src/stages/pve/discovery/storage/share-writers.ts';
+import { EngineHarness } from '../../../../engine/harness.ts';
 import { createAnsweringHost } from '../../../../support/answering-host.ts';
 
 const idle = 'Samba version 4.13\n';
@@ -51,3 +52,56 @@ for (const [what, writesUntilMs, expected] of [
       nowMs += 30_000;
     }
   });
+
+type Action = Parameters<typeof warnOfCutTransfers>[1];
+
+/** Returns a function that asks a guest for its writers, interrupts it, and returns the new warnings. */
+async function createInterrupter() {
+  const harness = await EngineHarness.create();
+  return async (name: string, action: Action, asks?: { smb: boolean; nfs: boolean }, interrupted?: { smb: boolean; nfs: boolean }) => {
+    let bytes = 0;
+    const host = createAnsweringHost(name, {
+      smbstatus: writing,
+      established: '0 0 192.0.2.5:2049 192.0.2.7:890\n',
+      get nfsd() {
+        return `io 0 ${(bytes += 5000)}\n`;
+      },
+    });
+    if (asks !== undefined) await harness.drive(listAwaitedWriters(host, asks, 'update', 0, harness.context));
+    harness.events.length = 0;
+    await harness.drive(warnOfCutTransfers(name, action, harness.context, interrupted));
+    return harness.listEvents('warned').map(({ subject, headline }) => `${subject}: ${headline}`);
+  };
+}
+
+const [smb, nfs, both] = [
+  { smb: true, nfs: false },
+  { smb: false, nfs: true },
+  { smb: true, nfs: true },
+];
+const overSmb = 'off what was still being written over SMB: somebody to /srv/film.mkv';
+const overNfs = 'may have cut off a transfer over NFS from 192.0.2.7';
+
+for (const [what, action, asks, interrupted, expected] of [
+  ['a guest that was never asked', 'shutdown', undefined, undefined, []],
+  [
+    'a guest with both kinds of writers',
+    'shutdown',
+    both,
+    undefined,
+    [`nas: its shutdown has cut ${overSmb}`, `nas: its shutdown ${overNfs}`],
+  ],
+  ['Samba alone', 'update', both, smb, [`nas: its update may have cut ${overSmb}`]],
+  ['the NFS server alone', 'update', both, nfs, [`nas: its update ${overNfs}`]],
+] as const)
+  test(`names the transfers that the ${action} of ${what} cuts off`, async () =>
+    assert.deepEqual(await (await createInterrupter())('nas', action, asks, interrupted), expected));
+
+test('names a cut transfer once for each guest and action, and forgets it afterwards', async () => {
+  const interrupt = await createInterrupter();
+  assert.deepEqual(await interrupt('nas', 'restart', smb), [`nas: its restart has cut ${overSmb}`]);
+  assert.deepEqual(await interrupt('nas', 'move'), []);
+  assert.deepEqual(await interrupt('files', 'restart', smb), [`files: its restart has cut ${overSmb}`]);
+  assert.deepEqual(await interrupt('nas', 'restart', smb), []);
+  assert.deepEqual(await interrupt('nas', 'move', smb), [`nas: its move has cut ${overSmb}`]);
+});
