@@ -49,6 +49,11 @@ const cases: readonly (readonly [string, Situation, 'free' | 'locked' | 'in a jo
   ],
   ['that was skipped before, and has a task', { earlier, tasks: [{ ...backupTask, type: 'qmsnapshot', id: '101' }] }, 'in a job'],
   ['that was skipped before, beside a backup', { earlier, tasks: [backupTask] }, 'in a job'],
+  [
+    'that was skipped before, beside a backup and another task',
+    { earlier, tasks: [{ ...backupTask, node: 'pve2' }, backupTask] },
+    'in a job',
+  ],
   ['with an old snapshot lock, beside a backup', { earlier, tasks: [backupTask], locks: ['snapshot', 'snapshot'] }, 'stale'],
   ['whose tasks are unknown', { earlier, tasks: 'unknown' }, 'in a job'],
 ];
@@ -126,4 +131,9 @@ test('returns the first guest that becomes free', async () => {
 test('advises an unlock only outside a backup job', () => {
   assert.match(String(formatCause(describeLastingLock(locked))), /on pve1: qm unlock 101$/);
   assert.doesNotMatch(String(formatCause(describeLastingLock({ ...locked, isInBackupJob: true }))), /unlock/);
+});
+
+test('a lasting lock has the same code inside and outside a backup job', () => {
+  const codes = [false, true].map((isInBackupJob) => describeLastingLock({ ...locked, isInBackupJob }).code);
+  assert.deepEqual(codes, ['guest.locked', 'guest.locked']);
 });

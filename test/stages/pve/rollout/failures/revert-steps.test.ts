@@ -319,3 +319,14 @@ test('starts an offline server again at the end if it may have stopped meanwhile
   assert.deepEqual(listIds({ ...stopped(105), title: 'nas' } as TemporaryChange), once);
   assert.deepEqual(listIds(asked(stopped(105))), once);
 });
+
+const autostartOff: TemporaryChange = { kind: 'autostart-off', node: 'pve2', guests: [{ vmid: 104, kind: 'qemu', title: 'vm 104' }] };
+for (const [what, status, code, expected] of [
+  ['is back', 'done', 'check.blocked', ['pve2 autostart-on']],
+  ['is back, and a person pauses', 'done', 'asked', ['pve2 autostart-on']],
+  ['has booted its old kernel', 'in-flight', 'reboot.old-kernel', ['pve2 autostart-on']],
+  ['may still boot', 'in-flight', 'reboot.deadline', []],
+  ['is silent', 'done', 'host.silent', []],
+] as const)
+  test(`a pause ${expected.length === 0 ? 'leaves "Start at boot" off' : 'turns "Start at boot" on again'} if the node ${what}`, () =>
+    assert.deepEqual(planAtPause(buildState([autostartOff], reach(status, 'reboot')), code), expected));

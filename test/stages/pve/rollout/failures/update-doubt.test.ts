@@ -30,3 +30,20 @@ test('a guest that was stuck before casts no doubt, with or without HA', () => {
   assert.equal(isUpdateInDoubt({ guests: [], nodesDone }, managed, [102]), false);
   assert.equal(isUpdateInDoubt({ guests: [], nodesDone }, managed, [103]), true);
 });
+
+const turn = { node: 'pve3', packages: 0, rebooted: false, left: [], atMs: 10 };
+for (const [what, done, method, expected] of [
+  ['no turn', [], 'ha-manager', false],
+  ['a turn that has changed nothing', [turn], 'ha-manager', false],
+  ["a guest's turn", [{ ...turn, stage: 'guests', packages: 1 }], 'ha-manager', false],
+  ['a reboot', [{ ...turn, rebooted: true }], 'ha-manager', true],
+  ['a reboot', [{ ...turn, rebooted: true }], 'migrate', false],
+] as const)
+  test(`after ${what}, a stuck guest with the method ${method} casts ${expected ? '' : 'no '}doubt`, () =>
+    assert.equal(isUpdateInDoubt({ guests: [], nodesDone: done }, [{ vmid: 102, method }], []), expected));
+
+test('one of several patched nodes is enough for a doubt, but a move without an error is not', () => {
+  const both = [...nodesDone, { ...turn, node: 'pve1', packages: 1 }];
+  assert.equal(isUpdateInDoubt({ guests: [refuse('pve3')], nodesDone: both }, [], []), true);
+  assert.equal(isUpdateInDoubt({ guests: [{ ...db, to: 'pve3', startedAtMs: 10 }], nodesDone: both }, [], []), false);
+});
