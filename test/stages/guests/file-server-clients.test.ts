@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { MachineStepHandler } from '../../../src/engine/context/step-handler.ts';
 import { unknownValue } from '../../../src/model/query-result.ts';
 import { withWriterCheckBeforeRollback, withWriterWait } from '../../../src/stages/guests/file-server-clients.ts';
+import { packageSet } from '../../builders/cluster.ts';
 import { GuestTurn, handlers } from '../os-patching/guest-turn.ts';
 
 const { waitUntilReady: _wait, dependencies: _dependencies, ...plain } = handlers.start;
@@ -72,4 +73,40 @@ test('does not go ahead if the process is stopped during the wait', async () => 
   const turn = await createServer(Infinity);
   turn.harness.after(10_000, () => turn.harness.stop());
   await assert.rejects(wait(turn), { name: 'ProcessStoppedError' });
+});
+
+for (const [name, packages, expected] of [
+  ['restart', undefined, ['restart SMB', 'restart NFS']],
+  ['update-app', undefined, ['update SMB', 'update NFS']],
+  ['upgrade', ['nano', 'samba'], ['update SMB']],
+  ['upgrade', ['nfs-kernel-server'], ['update NFS']],
+  ['upgrade', ['nfs-utils'], ['update NFS']],
+  ['upgrade', ['nfs-ganesha'], ['update NFS']],
+  ['upgrade', ['nano'], []],
+  ['snapshot', ['samba'], []],
+] as const)
+  test(`the step ${name}${packages === undefined ? '' : ` with ${packages.join(' and ')}`} warns of: ${expected.join(', ') || 'nothing'}`, async () => {
+    const turn = await GuestTurn.create({ kind: 'lxc' });
+    const { harness } = turn;
+    const step = { ...turn.buildStep(name), ...(packages && { set: packageSet(...packages) }) };
+    const writers = { smb: [{ client: 'ada', file: '/srv/film.mkv' }], nfs: { clients: ['192.0.2.7'], isMeasured: true } };
+    harness.context.perRun.lastWriters = new Map([[step.node, writers]]);
+    let warnings: readonly string[] | undefined;
+    const run = (): Promise<void> => {
+      warnings = harness.listEvents('warned').map(({ headline }) => headline.replace(/^its (\w+) .* over (SMB|NFS).*/, '$1 $2'));
+      return Promise.resolve();
+    };
+    await harness.drive(withWriterWait({ ...plain, run }).run(step, {}, harness.context));
+    assert.deepEqual(warnings, expected);
+  });
+
+test('a client that is writing over NFS stands in the way of a rollback', async () => {
+  const turn = await createServer(0, 2049);
+  const { harness } = turn;
+  harness.faults.arm({ command: 'sport = :2049', does: { ...writing, stdout: '0 0 192.0.2.5:2049 192.0.2.7:890\n' } });
+  for (const bytes of [0, 5000]) harness.faults.arm({ command: 'rpc/nfsd', does: { ...writing, stdout: `io 0 ${bytes}\n` } });
+  const read = withWriterCheckBeforeRollback(plain).dependencies?.(turn.buildStep('shut-down'), {}, harness.context);
+  assert.deepEqual(await harness.drive(Promise.resolve(read)), [
+    { known: true, value: { kind: 'clients-since-snapshot', activities: ['192.0.2.7 is writing over NFS'] } },
+  ]);
 });
