@@ -46,7 +46,7 @@ test('shows the running phases, the number of tests so far, and the end of each 
   const { status, out } = runBuildTests(
     'printf "✔ a\\n  ✔ b\\n✔ end of test/a.test.ts\\n"; until grep -q "2 passed" "$OUT"; do sleep 0.1; done; printf "ℹ pass 2\\nℹ fail 0\\n"',
   );
-  assert.match(out, /^ {2}\dm\d\ds running: .*tests \(2 passed, 0 failed so far\)$/m);
+  assert.match(out, /^ {2}\dm\d\ds running: .*tests \(2 passed, 0 failed so far\)(, types)?$/m);
   assert.match(out, /^package ok after \dm\d\ds$/m);
   assert.match(out, /\n2 passed, 0 failed\n$/);
   assert.doesNotMatch(out, /timeout/);
