@@ -84,7 +84,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   'upgrade.incomplete': {
     means:
       'The installed versions differ from the plan, or the node rebooted during the upgrade. Do not reboot the node until the upgrade is complete.',
-    fix: 'Run any commands in the pause message, which release held packages or repair dpkg, and resume the run. It installs what is missing. An `apt-get dist-upgrade` by hand would also install rejected versions and kernels that wait.',
+    fix: 'Run any commands in the pause message, which release held packages and repair dpkg, and resume the run. It installs what is missing. An `apt-get dist-upgrade` by hand would also install rejected versions and kernels that wait.',
   },
   'hook.failed': {
     means: 'One of your hooks failed, timed out, was still not ready after `retry_minutes`, or has a program that proxroll does not trust.',
