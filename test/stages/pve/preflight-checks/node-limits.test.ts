@@ -160,7 +160,7 @@ test('does not advise skipping a node that is skipped anyway', () => {
 });
 
 test('a node whose pool is being resilvered is neither rebooted nor drained', () => {
-  const pool = { name: 'tank', state: 'DEGRADED', condition: 'healing', status: '', action: '', evidence: '21% done' } as const;
+  const pool = { name: 'tank', state: 'DEGRADED', condition: 'healing', status: '', action: '', evidence: '21% done', faults: [] } as const;
   const healing = node('pve2', { facts: { ...due, zfs: knownValue({ kind: 'unhealthy', text: '', pools: [pool] }) } });
   const limits = decideNodeLimits(clusterState({ nodes: [pve1, healing, pve3] }), plain, { only: [], refreshed: true });
   assert.deepEqual(
