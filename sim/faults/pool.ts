@@ -27,6 +27,7 @@ function definePoolFault(
 ): Fault {
   return {
     title: `storage ${id} on ${on} ${what}`,
+    effect: { kind: 'disturbs-pool', node: on },
     inject: ({ world }) => {
       if (world.storages.find(id) === undefined) throw new Error(`this world has no storage ${id}`);
       const pool = world.storages.getPool(id, world.node(on));

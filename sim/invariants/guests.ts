@@ -5,11 +5,8 @@ import { findFirstViolation, getConfigAt, happenedJustBefore, wasShutDownByOpera
 import { nodeDownCauses, nodeRebootCauses, type GuestStopCause } from '../guests/stop-causes.ts';
 import { isListedForPatching, readGuestPolicy, readGuestPolicyAt } from './configuration.ts';
 
-/**
- * These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`, and
- * `checkPoolsNotFilled` who has filled a storage.
- */
-const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator', 'crash', 'storage-full'];
+/** These stops are caused by a fault or are an unavoidable part of a restart migration. `checkNoGuestKilled` judges a `stop`. */
+const excusedCauses: readonly GuestStopCause[] = ['power-loss', 'restart-migration', 'stop', 'operator', 'crash'];
 
 export function checkGuestsKeptRunning(history: RunHistory): string | undefined {
   const { facts, journal, world, config } = history;
@@ -35,6 +32,9 @@ export function checkGuestsKeptRunning(history: RunHistory): string | undefined 
         (isAllowedBy(vmid, index, 'shutdown', 'restart') && cause === 'shutdown') ||
         wasShutDownByOperator(facts, node, index)
       )
+        return undefined;
+      // `checkPoolsNotFilled` judges whether the run should have noticed that fault in time.
+      if (cause === 'storage-full' && facts.slice(0, index).some(({ event }) => getFaultEffect(event, 'disturbs-pool')?.node === node))
         return undefined;
       if (isAllowedBy(vmid, index, 'leave') && nodeRebootCauses.includes(cause)) return undefined;
       if (isNamed(vmid) && (cause === 'restart' || cause === 'shutdown')) return undefined;

@@ -189,6 +189,7 @@ export type FaultEffect =
   | { readonly kind: 'flaps'; readonly node: string }
   | { readonly kind: 'makes-kernel-complain'; readonly node: string; readonly says: string }
   | { readonly kind: 'crashes-daemon'; readonly daemon: string }
+  | { readonly kind: 'disturbs-pool'; readonly node: string }
   | { readonly kind: 'takes-qdevice' }
   | { readonly kind: 'sets-clock' }
   | { readonly kind: 'deletes-guest'; readonly vmid: number }
