@@ -31,13 +31,13 @@ const clock = createSystemClock();
 const folder = mkdtempSync(join(tmpdir(), 'proxroll-guests-'));
 let agentAnswers = true;
 let leftByAgent = '';
+let isCutByAgent = false;
 let agent: Server | undefined;
 before(async () => {
-  const run = ([program = '', ...rest]: readonly string[], stdin?: string) =>
-    local.run(
-      { name: 'in it', own: true },
-      { ...reads(program, ...rest), maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) },
-    );
+  const run = async ([program = '', ...rest]: readonly string[], stdin?: string) => {
+    const command = { ...reads(program, ...rest), maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) };
+    return { ...(await local.run({ name: 'in it', own: true }, command)), isCut: isCutByAgent };
+  };
   agent = await startGuestAgentServer(join(folder, '105.qga'), { run, answers: () => agentAnswers, left: () => leftByAgent });
 });
 after(() => {
@@ -161,7 +161,15 @@ test('cuts off endless output from a VM on its node, and runs the next command',
     clock,
   );
   const flood = counted.runAll(vm, [reads('sh', '-c', 'yes | head -c 9000000')]);
-  await assert.rejects(flood, { kind: 'no-answer', detail: 'the command printed more output than the QEMU guest agent can return' });
+  const tooLong = { kind: 'no-answer', detail: 'the command printed more output than the QEMU guest agent can return' };
+  await assert.rejects(flood, tooLong);
+  try {
+    // What the agent has truncated is useless, even if it is within proxroll's limit.
+    isCutByAgent = true;
+    await assert.rejects(counted.runAll(vm, [reads('seq', '10000')]), tooLong);
+  } finally {
+    isCutByAgent = false;
+  }
   assert.ok(received < 1000, `${received} characters`);
   try {
     leftByAgent = 'x'.repeat(15_000_000);

@@ -86,7 +86,8 @@ function extractQmError(stderr: string): string {
 
 /**
  * This Perl script runs a program through the agent's socket. Every node has Perl, because Proxmox VE is written in it. The script prints
- * `begun` once the program runs, and finally one word for the outcome, followed by the agent's response.
+ * `begun` once the program runs, and finally one word for the outcome, followed by the agent's response. A response that the agent has
+ * truncated is dropped, because it is useless and parsing its 21 MiB would cost proxroll four times as much memory.
  *
  * Each request uses its own short connection, because QEMU accepts only one connection per agent and Proxmox VE gives up after a few
  * seconds if it cannot connect. The agent must answer `guest-sync` first; otherwise an agent that is down would run the program when it
@@ -148,6 +149,7 @@ for (my $pause = 0.03; time < $end; $pause *= 1.5) {
   print($@), exit if $@ eq "long\\n";
   next if !defined $said || $said =~ /^\\{"error".*has been disabled/;
   print("forgotten\\n"), exit if $said !~ /"exited"/;
+  print("long\\n"), exit if $said =~ /-truncated": ?true/;
   print("ended $said"), exit if $said =~ /"exited": ?true/;
 }
 print "late\\n";
