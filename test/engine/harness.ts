@@ -69,6 +69,8 @@ export class EngineHarness {
   readonly runtime: Runtime;
   /** Makes shell calls fail, lie or hang: `faults.arm({ host: 'pve2', command: 'apt-get', does: { kind: 'never' } })`. */
   readonly faults = new CallFaultInjector();
+  /** Add a hook to answer what the simulator cannot. It is consulted after `faults`. */
+  readonly shellHooks: ShellHooks[] = [];
   /** The commands since `create`, each as `HOST: ARGV`. */
   readonly commands: string[] = [];
   /** Those of `commands` that change something. */
@@ -129,6 +131,7 @@ export class EngineHarness {
         return undefined;
       },
     };
+    this.shellHooks.push(recorder, this.faults);
     const testStage: MachinePatchStage = {
       name: 'test',
       steps: this.#handlers,
@@ -136,7 +139,7 @@ export class EngineHarness {
     };
     this.runtime = {
       ports: {
-        shell: createSimShell(world, { ownNode, hooks: [recorder, this.faults] }),
+        shell: createSimShell(world, { ownNode, hooks: this.shellHooks }),
         http: new SimHttp(world.timers, {}, createSimHttpRouter(world, ownNode)),
         net: createSimNet(world),
         store: this.disk.open(),

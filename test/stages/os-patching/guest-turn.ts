@@ -17,10 +17,14 @@ export interface GuestTurnOptions {
   /** Further keys of the scenario, and of its guest. */
   readonly yaml?: string;
   readonly guestYaml?: string;
+  /** The keys of the guest's operating system. */
+  readonly insideYaml?: string;
+  /** Further lines of a VM's configuration. */
+  readonly vmConfigYaml?: string;
   /** Further keys of the guest's entry in the configuration. */
   readonly settingsYaml?: string;
   readonly attempts?: number;
-  readonly snapshot?: boolean | 'keep';
+  readonly snapshot?: boolean | 'keep' | 'if-possible';
 }
 
 /** The guest is 120 (shop) on pve2. */
@@ -29,12 +33,14 @@ export class GuestTurn {
     kind = 'qemu',
     yaml = '',
     guestYaml = '',
+    insideYaml = '',
+    vmConfigYaml = '',
     settingsYaml = '',
     snapshot = true,
     attempts = 3,
   }: GuestTurnOptions = {}): Promise<GuestTurn> {
     const harness = await EngineHarness.fromScenario(`
-guests: { 120: { kind: ${kind}, name: shop, on: pve2, inside: {}, ${kind === 'qemu' ? "config: { agent: '1' }," : ''} ${guestYaml} }, 121: { on: pve2, ${yaml.includes('served-by') ? 'storage: nas' : ''} } }
+guests: { 120: { kind: ${kind}, name: shop, on: pve2, inside: { ${insideYaml} }, ${kind === 'qemu' ? `config: { agent: '1', ${vmConfigYaml} },` : ''} ${guestYaml} }, 121: { on: pve2, ${yaml.includes('served-by') ? 'storage: nas' : ''} } }
 config: { attempts: { other: ${attempts} }, guests: { patch: { 120: { name: shop, snapshot: ${snapshot}, ${settingsYaml} } } } }
 ${yaml}`);
     return new GuestTurn(harness, kind);
