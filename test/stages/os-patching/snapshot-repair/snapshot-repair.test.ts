@@ -1,15 +1,27 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { poolFaults } from '../../../../sim/faults/pool.ts';
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { SnapshotLeftovers } from '../../../../src/stages/os-patching/snapshot-repair/snapshot-leftovers.ts';
 import {
   formatSnapshotRemovalCommands,
   readSnapshotLeftovers,
+  recordUnfinishedRollback,
+  recoverUnfinishedRollback,
   repairSnapshotLeftovers,
 } from '../../../../src/stages/os-patching/snapshot-repair/snapshot-repair.ts';
 import type { GuestJobTargetAndState } from '../../../../src/stages/os-patching/guest-tasks/guest-jobs.ts';
 import { EngineHarness } from '../../../engine/harness.ts';
 import { GuestTurn, snapshotName } from '../guest-turn.ts';
+import {
+  answerForChain,
+  chainDiskYaml,
+  createStoredGuest,
+  failCommand,
+  injectFault,
+  removeDisk,
+  type StoredGuestOptions,
+} from '../saved-state/stored-guest.ts';
 import { withPlainText } from '../../../support/plain-text.ts';
 
 const repairing = { yes: false, evidence: 'pve2 is repairing the snapshot' };
@@ -116,4 +128,90 @@ const removals: readonly [leftovers: SnapshotLeftovers, commands: string][] = [
 for (const [leftovers, commands] of removals)
   test(`advises "${commands}" for the leftovers ${JSON.stringify(leftovers)}`, () => {
     assert.equal(withPlainText(formatSnapshotRemovalCommands({ kind: 'lxc', vmid: 120 }, 'before', leftovers)), commands);
+  });
+
+/** The VM is stopped and locked, in the middle of its rollback. */
+async function interruptRollback(options: StoredGuestOptions = {}) {
+  const turn = await createStoredGuest({ kind: 'qemu', guestYaml: 'status: stopped', ...options });
+  const [{ harness }, step] = [turn, turn.buildStep('roll-back')];
+  await turn.takeSnapshot();
+  await harness.drive(recordUnfinishedRollback(step, snapshotName, harness.context));
+  turn.guest.lock = 'rollback';
+  return {
+    turn,
+    recover: async (job?: object) =>
+      withPlainText(
+        await harness.drive(recoverUnfinishedRollback(step, buildTool(harness, 'pve2', job), snapshotName, harness.context)),
+      ) as Readonly<Record<string, unknown>> | undefined,
+    /** What each entry of the journal has said about missing disks. */
+    listJournaledDisks: () =>
+      harness.listEvents('change.made').map(({ change }) => ('missingDisks' in change ? change.missingDisks : 'none')),
+  };
+}
+
+const failedJob = { kind: 'failed', log: 'I/O error', cause: 'I/O error' };
+const fillPool = (turn: GuestTurn, percent: number): void =>
+  injectFault(turn, poolFaults.isUsedTo('thin', 'pve2', percent, percent === 100));
+const completion = `qm unlock 120; qm rollback 120 ${snapshotName} && qm start 120`;
+
+test('does not repeat a rollback on a full pool, where that would remove a disk', async () => {
+  const { turn, recover, listJournaledDisks } = await interruptRollback();
+  fillPool(turn, 100);
+  const { yes, evidence, advice, afterMs } = (await recover()) ?? {};
+  assert.deepEqual([yes, afterMs, listJournaledDisks(), countRepairs(turn.harness)], [false, 15_000, ['none'], 0]);
+  assert.equal(evidence, 'storage thin on pve2 is full');
+  assert.match(String(advice), new RegExp(`^(?!fix the cause).+; then on pve2: ${completion}$`));
+});
+
+test('does not repeat a rollback while its pool cannot be read', async () => {
+  const { turn, recover } = await interruptRollback();
+  failCommand(turn, 'data_percent');
+  assert.equal((await recover())?.['advice'], `fix the cause; then on pve2: ${completion}`);
+});
+
+test('warns once of a disk that cannot be recreated, and recreates it when the pool has room', async () => {
+  const { turn, recover, listJournaledDisks } = await interruptRollback();
+  const { harness } = turn;
+  removeDisk(turn, snapshotName);
+  fillPool(turn, 100);
+  await recover();
+  const { yes, evidence, advice } = (await recover()) ?? {};
+  assert.match(String(evidence), /^pve\/vm-120-disk-0 exists only as snapshot /);
+  assert.match(String(advice), /^do not delete that snapshot; .* lvcreate -kn -n vm-120-disk-0 /);
+  assert.deepEqual([yes, harness.listEvents('warned').map(({ headline, isWait }) => [headline, isWait])], [false, [[evidence, true]]]);
+  assert.deepEqual(listJournaledDisks(), ['none', ['pve/vm-120-disk-0']]);
+  fillPool(turn, 50);
+  assert.deepEqual([await recover(), harness.countCommands(/^pve2: lvcreate/)], [repairing, 1]);
+  assert.deepEqual([listJournaledDisks(), turn.unfinishedRollback], [['none', ['pve/vm-120-disk-0'], 'none'], snapshotName]);
+});
+
+test('repeats a repair that may have failed only for a missing disk', async () => {
+  const { turn } = await interruptRollback();
+  turn.guest.failingSnapshotOperations.set('rollback', 1);
+  await turn.probe('roll-back');
+  await turn.harness.advance(60_000);
+  removeDisk(turn, snapshotName);
+  assert.deepEqual([await turn.probe('roll-back'), countRepairs(turn.harness)], [repairing, 2]);
+});
+
+test('looks for missing disks after somebody has unlocked the guest, but not if its job was refused', async () => {
+  const { turn, recover } = await interruptRollback();
+  turn.guest.lock = undefined;
+  removeDisk(turn, snapshotName);
+  await assert.rejects(recover(failedJob), /and stays stopped because only some of its disks/);
+  assert.equal(turn.harness.countCommands(/^pve2: lvcreate/), 0);
+  assert.deepEqual([await recover(), turn.harness.countCommands(/^pve2: lvcreate/)], [undefined, 1]);
+});
+
+for (const lacksThinDisk of [false, true])
+  test(`leaves a missing disk of a volume chain${lacksThinDisk ? ' and one of a thin pool' : ''} to the administrator`, async () => {
+    const { turn, recover, listJournaledDisks } = await interruptRollback({ vmConfigYaml: chainDiskYaml });
+    answerForChain(turn, [`snap-${snapshotName}-vm-120-disk-1.qcow2`]);
+    if (lacksThinDisk) removeDisk(turn, snapshotName);
+    await assert.rejects(recover(), {
+      code: 'rejoin.deadline',
+      message: /stays stopped, because its rollback has removed a disk.*vm-120-disk-1.qcow2/s,
+    });
+    assert.deepEqual(listJournaledDisks(), ['none', lacksThinDisk ? ['pve/vm-120-disk-0'] : 'none']);
+    assert.deepEqual([turn.unfinishedRollback, turn.harness.changingCommands], [snapshotName, []]);
   });

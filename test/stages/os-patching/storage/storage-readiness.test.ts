@@ -1,164 +1,113 @@
+/** `pool-runs.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listGuestVolumes } from '../../../../sim/cluster/pools.ts';
+import { GiB } from '../../../../sim/world/spec.ts';
 import { poolFaults } from '../../../../sim/faults/pool.ts';
-import { GiB, MiB } from '../../../../sim/world/spec.ts';
-import { asVm, buildThinGuest, PoolSite, update } from './pool-site.ts';
+import { UnreadableStateError } from '../../../../src/engine/errors/transient-errors.ts';
+import {
+  assessRollbackOnStorages,
+  assessSecondSnapshotOnStorages,
+  readGuestWithStorages,
+  type GuestWithStorages,
+} from '../../../../src/stages/os-patching/storage/storage-readiness.ts';
+import { snapshotName, type GuestTurn } from '../guest-turn.ts';
+import { createStoredGuest, declareVolumeChain, failCommand, injectFault, type StoredGuestOptions } from '../saved-state/stored-guest.ts';
 
-const leftRunning = { isUp: true, hasDisks: true, isPatched: true, snapshots: 1 };
-const rolledBack = { isUp: true, hasDisks: true, isPatched: false, snapshots: 0 };
+const threshold = 'nodes: { pve2: { thin-threshold: 80 } }';
 
-async function createBreakingSite(...args: Parameters<typeof PoolSite.create>): Promise<PoolSite> {
-  const site = await PoolSite.create(...args);
-  site.nights.breakAtNextUpgrade(101);
-  return site;
+function read({ harness }: GuestTurn, vmid = 120): Promise<GuestWithStorages> {
+  return harness.drive(readGuestWithStorages(vmid, harness.context));
 }
 
-for (const [title, spec] of [
-  ['a container', {}],
-  ['a VM', asVm],
-] as const)
-  test(`does not stop ${title} for a rollback above LVM's threshold`, async () => {
-    const site = await createBreakingSite({ 101: buildThinGuest('web', spec) }, 'snapshot: true', { thinThreshold: 80 });
-    site.atUpgrade(() => site.fillTo(82));
-    await site.nights.passNights();
-    assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
-    assert.match(
-      await site.print('status', '--verbose'),
-      /a rollback cannot finish, and may remove a disk, while thin pool pve\/thin .* has reached LVM's threshold/,
-    );
-  });
+async function assess(turn: GuestTurn, current?: GuestWithStorages): Promise<string> {
+  const verdict = await turn.harness.drive(assessRollbackOnStorages(current ?? (await read(turn)), snapshotName));
+  return verdict.kind === 'possible' ? verdict.kind : `${verdict.kind}: ${verdict.why}`;
+}
 
-test('starts a guest again whose pool has passed the threshold during its shutdown', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: true', { thinThreshold: 80 });
-  site.once(
-    ({ type }) => type === 'guest.stopped',
-    () => site.fillTo(82),
-  );
-  await site.nights.passNights();
-  assert.deepEqual(site.describe(101), leftRunning, site.program.log);
-});
+const fill = (storage: string, percent: number) => async (turn: GuestTurn) => {
+  injectFault(turn, poolFaults.isUsedTo(storage, 'pve2', percent));
+  await turn.harness.advance(20_000);
+};
+const addSnapshot = ({ harness }: GuestTurn) => harness.runByHand('pve2', 'qm', 'snapshot', '120', 'mine');
+const onChain =
+  (storage: string, next: (turn: GuestTurn) => unknown, ...options: readonly string[]) =>
+  (turn: GuestTurn) => {
+    declareVolumeChain(turn, storage, ...options);
+    return next(turn);
+  };
+const thickLvm: StoredGuestOptions = { vmConfigYaml: "scsi1: 'san:vm-120-disk-1.qcow2,size=32G'" };
+const newerSnapshot = /^newer-snapshots: .*mine$/;
 
-test('does not stop a VM whose thick zvol has written more than its pool has free', async () => {
-  const guest = buildThinGuest(
-    'web',
-    { ...asVm, storage: 'zfs', diskBytes: 32 * GiB, thickDataBytes: 20 * GiB },
-    { pending: [{ ...update, bytes: 800 * MiB }] },
-  );
-  const site = await createBreakingSite({ 101: guest });
-  site.atUpgrade(() => site.fillTo(99.8, 'zfs'));
-  await site.nights.passNights();
-  assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
-  assert.match(site.program.log, /storage zfs on pve1 has \S+ \w+ free, and the rollback needs 2\.6 GiB/);
-});
-
-for (const [addition, advice] of [
+const cases: readonly (readonly [string, StoredGuestOptions, (turn: GuestTurn) => unknown, RegExp])[] = [
+  ['a thin pool below its threshold', { yaml: threshold }, fill('thin', 70), /^possible$/],
+  ['a thin pool above its threshold', { yaml: threshold }, fill('thin', 82), /^not-ready: .*LVM's threshold/],
+  ['a thin pool with a newer snapshot', {}, addSnapshot, /^possible$/],
+  ['ZFS', { disk: 'zfs' }, () => undefined, /^possible$/],
+  ['ZFS with a newer snapshot', { disk: 'zfs' }, addSnapshot, newerSnapshot],
   [
-    'bookmark',
-    /snapshots and bookmarks of this guest \(so far sync_1\), run on pve1: pct stop 101; zfs rollback -r zfs\/subvol-101-disk-0@proxroll/,
+    'a suspended ZFS pool',
+    { disk: 'zfs' },
+    (turn) => injectFault(turn, poolFaults.becomes('zfs', 'pve2', 'unhealthy')),
+    /^not-ready: .*(SUSPENDED|suspended)/,
   ],
-  ['held-snapshot', /run on pve1: zfs release sync zfs\/subvol-101-disk-0@sync_1; pct stop 101; zfs rollback -r /],
-  ['cloned-snapshot', /needs these clones of newer snapshots to be destroyed first: zfs\/clone-of-subvol-101-disk-0/],
-] as const)
-  test(`leaves a container with a newer ${addition} running, and says how to roll it back`, async () => {
-    const site = await createBreakingSite({ 101: buildThinGuest('web', { storage: 'zfs' }) });
-    site.atUpgrade(() => site.inject(poolFaults.addsToZfs(101, addition)));
-    await site.nights.passNights();
-    assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
-    assert.match(site.program.log, advice);
+  ['ZFS over iSCSI with a newer snapshot', { disk: 'iscsi' }, addSnapshot, newerSnapshot],
+  ['qcow2 files with a newer snapshot, beside a volume chain', { disk: 'files' }, onChain('usb', addSnapshot), /^possible$/],
+  ['a volume chain with a newer snapshot', { disk: 'files' }, onChain('files', addSnapshot), newerSnapshot],
+  ['a nearly full volume chain', thickLvm, onChain('san', fill('san', 80)), /^possible$/],
+  [
+    'a nearly full volume chain that wipes what it removes',
+    thickLvm,
+    onChain('san', fill('san', 80), 'saferemove 1'),
+    /^not-ready: .* has 20(\.0)? GiB free/,
+  ],
+  ['a volume chain with room to wipe what it removes', thickLvm, onChain('san', fill('san', 50), 'saferemove 1'), /^possible$/],
+  ['a storage whose settings cannot be read', { disk: 'files' }, (turn) => failCommand(turn, 'storage.cfg'), /^unknown: /],
+];
+for (const [title, options, prepare, expected] of cases)
+  test(`assesses a rollback on ${title}`, async () => {
+    const turn = await createStoredGuest({ kind: 'qemu', ...options });
+    turn.guest.snapshots = [snapshotName];
+    await prepare(turn);
+    assert.match(await assess(turn), expected);
   });
 
-test('rolls back past a bookmark of its own snapshot', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web', { storage: 'zfs' }) });
-  site.atUpgrade(() => site.inject(poolFaults.addsToZfs(101, 'bookmark-of-latest')));
-  await site.nights.passNights();
-  assert.deepEqual(site.describe(101), rolledBack, site.program.log);
-  assert.match(site.program.log, /was rolled back to its snapshot and works again/);
+test('needs room on ZFS for what a thick zvol has written since its snapshot', async () => {
+  const turn = await createStoredGuest({ kind: 'qemu', disk: 'zfs', guestYaml: 'disk: 32GiB, thick-data: 20GiB' });
+  await turn.takeSnapshot();
+  listGuestVolumes(turn.harness.world, turn.guest)[0]?.volume.write(3 * GiB, true);
+  assert.equal(await assess(turn), 'possible');
+  await fill('zfs', 99.8)(turn);
+  assert.match(await assess(turn), /^not-ready: storage zfs on pve2 has .* free, and the rollback needs/);
 });
 
-test('offers what a rollback has saved for a week, and then deletes it', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web') });
-  await site.nights.passNights(7);
-  assert.match(await site.print('status', '--verbose'), /lvcreate -kn -prw -n saved-101-rootfs/);
-  assert.equal(site.describe(101).snapshots, 1);
-  await site.nights.passNights(2);
-  assert.doesNotMatch(await site.print('status', '--verbose'), /saved-101/);
-  assert.equal(site.describe(101).snapshots, 0);
+test('asks a storage that its node does not list for nothing', async () => {
+  const turn = await createStoredGuest();
+  const { guest, storages } = await read(turn);
+  const unlisted = storages.map((storage) => ({ ...storage, row: undefined }));
+  turn.harness.commands.length = 0;
+  assert.match(await assess(turn, { guest, storages: unlisted }), /^unknown: .*the node does not list it$/);
+  assert.equal(await turn.harness.drive(assessSecondSnapshotOnStorages(unlisted)), undefined);
+  assert.deepEqual(turn.harness.commands, []);
 });
 
-async function createSiteWithMissingDisk(spec = {}): Promise<PoolSite> {
-  const site = await createBreakingSite({ 101: buildThinGuest('web', spec) });
-  site.atDiskRemoval(() => site.fillTo(100));
-  await site.nights.passNights();
-  assert.deepEqual([site.describe(101).hasDisks, site.describe(101).snapshots], [false, 2], site.program.log);
-  return site;
-}
-
-test('prints the command that recreates a missing disk for as long as the pool is full, and then does it itself', async () => {
-  const site = await createSiteWithMissingDisk();
-  await site.nights.passNights(10);
-  assert.match(
-    await site.print('status', '--verbose'),
-    /lvcreate -kn -n vm-101-disk-0 -s pve\/snap_vm-101-disk-0_(proxroll-\S+) && pct unlock 101 .*pct rollback 101 \1/,
-  );
-  assert.equal(site.listAlarms().length, 2, site.listAlarms().join('\n'));
-  site.fillTo(50);
-  await site.nights.passNights();
-  assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 2 }, site.program.log);
-  await site.nights.passNights(2);
-  assert.match(await site.print('status', '--verbose'), /ct 101 \(web\): update failed/);
-  assert.equal(site.describe(101).isPatched, false);
+test('cannot read the storages of a guest that is gone, or whose configuration is damaged', async () => {
+  const turn = await createStoredGuest({ guestYaml: 'damaged: true' });
+  for (const vmid of [120, 999]) await assert.rejects(read(turn, vmid), UnreadableStateError);
 });
 
-test('never deletes the only copy of a disk, even if the guest is unlocked and accepted', async () => {
-  const site = await createSiteWithMissingDisk();
-  await site.nights.passNights();
-  assert.match(await site.print('changes'), /not before the guest runs, because .* the only copy of its disk/);
-  site.program.world.guest(101).lock = undefined;
-  await site.print('updates', '101', '--accept');
-  await site.nights.passNights(3);
-  assert.equal(site.describe(101).snapshots, 2);
-  assert.match(site.program.log, /a rollback has removed pve\/vm-101-disk-0, so do not delete any of its snapshots.* lvcreate -kn /);
-});
-
-test('leaves a guest with a missing disk alone while it has the lock of another task', async () => {
-  const site = await createSiteWithMissingDisk();
-  site.program.world.guest(101).lock = 'migrate';
-  site.fillTo(50);
-  await site.nights.passNights();
-  assert.deepEqual([site.describe(101).hasDisks, site.program.world.guest(101).lock], [false, 'migrate']);
-});
-
-test('hands a guest back to HA once a later run has completed its rollback', async () => {
-  const site = await createSiteWithMissingDisk({ ha: { state: 'started' } });
-  site.fillTo(50);
-  await site.nights.passNights();
-  const { world } = site.program;
-  assert.deepEqual([site.describe(101).isUp, world.ha.manages(world.guest(101))], [true, true], site.program.log);
-});
-
-test('completes the rollback of a guest that its owner has unlocked', async () => {
-  const site = await createSiteWithMissingDisk();
-  site.program.world.guest(101).lock = undefined;
-  site.fillTo(50);
-  await site.nights.passNights();
-  assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 2 }, site.program.log);
-});
-
-test('tries again if the rollback fails after a later run has recreated the disk', async () => {
-  const site = await createSiteWithMissingDisk();
-  site.program.world.guest(101).failingSnapshotOperations.set('rollback', 1);
-  site.fillTo(50);
-  await site.nights.passNights();
-  assert.deepEqual([site.describe(101).hasDisks, site.describe(101).isUp], [true, false], site.program.log);
-  await site.nights.passNights();
-  assert.deepEqual(site.describe(101), { ...rolledBack, snapshots: 2 }, site.program.log);
-});
-
-test('warns of a full thin pool beside the commands for a kept snapshot, although it has room now', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: keep');
-  await site.nights.passNights();
-  assert.match(
-    await site.print('status', '--verbose'),
-    /a rollback removes the guest's disk if its thin pool is full or above LVM's threshold/,
-  );
-});
+for (const [percent, expected] of [
+  [70, undefined],
+  [82, 'storage thin on pve2 has no room for a second snapshot'],
+] as const)
+  test(`${expected === undefined ? 'allows' : 'forbids'} a second snapshot if the guest's second pool is ${percent}% full`, async () => {
+    const turn = await createStoredGuest({
+      kind: 'qemu',
+      disk: 'zfs',
+      yaml: threshold,
+      vmConfigYaml: "scsi1: 'thin:vm-120-disk-1,size=1G'",
+    });
+    await fill('thin', percent)(turn);
+    const { storages } = await read(turn);
+    assert.equal(await turn.harness.drive(assessSecondSnapshotOnStorages(storages)), expected);
+  });
