@@ -65,7 +65,7 @@ export interface BackupTurnOptions {
   readonly storageYaml?: string;
   readonly configYaml?: string;
   readonly kind?: 'lxc' | 'qemu';
-  readonly disk?: 'zfs' | 'local';
+  readonly disk?: 'zfs' | 'thin' | 'local';
   readonly step?: Partial<MachineStep>;
 }
 
@@ -76,7 +76,7 @@ export class BackupTurn {
   static async create(options: BackupTurnOptions = {}): Promise<BackupTurn> {
     const { guestYaml = '', storageYaml = 'content: backup', configYaml = '', kind = 'lxc', disk = 'zfs' } = options;
     const harness = await EngineHarness.fromScenario(`
-storages: { nas: { type: nfs, ${storageYaml} }, zfs: { type: zfspool, content: 'rootdir,images' } }
+storages: { nas: { type: nfs, ${storageYaml} }, zfs: { type: zfspool, content: 'rootdir,images' }${disk === 'thin' ? ', thin: { type: lvmthin, content: rootdir }' : ''} }
 guests: { 120: { kind: ${kind}, name: media, on: pve2, storage: ${disk}, backup: none, ${guestYaml} } }
 config: { guests: { patch: { 120: { name: media, backup: nas } } }, ${configYaml} }`);
     const step = buildStep('vzdump', { node: kind === 'lxc' ? title : 'vm 120 (media)', guest: { kind, vmid: 120 }, ...options.step });

@@ -1,15 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listGuestVolumes } from '../../../../sim/cluster/pools.ts';
 import { runQuery } from '../../../../src/clients/core/query.ts';
 import { proxrollUnitsQuery } from '../../../../src/clients/linux/systemd/systemd.ts';
 import { guestOperationUnitName } from '../../../../src/clients/linux/systemd/unit-names.ts';
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import { startSystemdJob } from '../../../../src/stages/debian/systemd-job.ts';
-import type { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
 import { deleteOwnSnapshot, identifySnapshots, type HostedGuest } from '../../../../src/stages/os-patching/retention/own-snapshots.ts';
-import { BackupTurn, currentRun } from '../backup/backup-turn.ts';
-import { addBackup, addSnapshot, getNightMs, getRun, listChecks, storeCopies } from './recorded-copies.ts';
+import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import { BackupTurn, currentRun, title } from '../backup/backup-turn.ts';
+import { addBackup, addSnapshot, getGuestFacts, getNightMs, getRun, listChecks, storeCopies } from './recorded-copies.ts';
 
 const getTarget = ({ harness }: BackupTurn): HostedGuest => ({
   hostShell: getHostShell(harness.context, 'pve2'),
@@ -126,4 +129,53 @@ for (const [what, ageHours, other, cause, isReported] of [
       turn.warnings.map((warning) => warning.endsWith('on pve2: pvesr status')),
       isReported ? [true] : [],
     );
+  });
+
+const timed = { retention: { reason: 'verified-update', untilMs: getNightMs(4) } } as const;
+
+interface StoppedCase {
+  readonly copy?: Parameters<typeof addSnapshot>[2];
+  readonly isDiskMissing?: true;
+  readonly cluster?: (turn: BackupTurn) => Partial<ClusterState>;
+}
+
+const stoppedCases: readonly (readonly [what: string, isDeleted: boolean, StoppedCase])[] = [
+  ['whose disks exist', true, {}],
+  ['that does not stay for a fixed time', false, { copy: {} }],
+  ['that is damaged', false, { copy: { ...timed, heldFor: 'failure' } }],
+  ['whose disk is missing', false, { isDiskMissing: true }],
+  ['that is not listed', false, { cluster: () => ({ guests: knownValue([]) }) }],
+  [
+    'whose configuration is unknown',
+    false,
+    { cluster: (turn) => ({ guests: knownValue([{ ...getGuestFacts(turn), config: unknownValue('no answer') }]) }) },
+  ],
+  ['whose storages are unknown', false, { cluster: () => ({ storages: unknownValue('no answer') }) }],
+];
+for (const [what, isDeleted, { copy: fields = timed, isDiskMissing, cluster = () => ({}) }] of stoppedCases)
+  test(`${isDeleted ? 'deletes' : 'keeps'} the snapshot of a stopped guest ${what}`, async () => {
+    const turn = await BackupTurn.create({ disk: 'thin', guestYaml: 'status: stopped' });
+    const { harness, guest } = turn;
+    const copy = { ...addSnapshot(turn, 1), ...fields };
+    guest.snapshots = [];
+    await harness.runByHand('pve2', 'pct', 'snapshot', '120', `proxroll-${getRun(1)}`);
+    if (isDiskMissing) (listGuestVolumes(harness.world, guest)[0] ?? assert.fail()).volume.missingFor = copy.name;
+    await storeCopies(turn, [copy]);
+    const context = turn.withCluster(() => cluster(turn));
+    await harness.drive(deleteOwnSnapshot(await harness.drive(CopyTracker.open(title, context)), copy, getTarget(turn)));
+    assert.deepEqual([guest.snapshots.length, listChecks(turn)], isDeleted ? [0, ['deleting', 'gone']] : [1, []]);
+  });
+
+for (const [what, fields, warnings] of [
+  ['does not count', timed, 0],
+  ['counts', {}, 1],
+] as const)
+  test(`a second snapshot ${what} against a refused deletion if it ${warnings === 0 ? 'stays for a fixed time' : 'has no end'}`, async () => {
+    const turn = await BackupTurn.create({ guestYaml: 'replicas: { pve3: { age: 5m } }' });
+    const { guest, harness } = turn;
+    const copy = addSnapshot(turn, 1, { atMs: harness.clock.now() });
+    guest.replicationBaseLostAtMs = harness.clock.now() + 3_600_000;
+    const tracker = await storeCopies(turn, [copy, addSnapshot(turn, 2, fields), addSnapshot(turn, 3, timed)]);
+    await harness.drive(deleteOwnSnapshot(tracker, copy, getTarget(turn)));
+    assert.deepEqual([guest.snapshots.length, turn.warnings.length], [3, warnings]);
   });

@@ -251,3 +251,33 @@ test('keeps an intact backup beside a newer one that is corrupt', async () => {
     ['20260202-0400-0000', '20260203-0400-0000'],
   );
 });
+
+test('deletes a corrupt backup when an intact one would go', async () => {
+  const turn = await BackupTurn.create();
+  const copies = [addBackup(turn, 1, {}, { isCorrupt: true }), addBackup(turn, 2)];
+  await turn.harness.drive(pruneCopies(await storeCopies(turn, copies), getGuestFacts(turn), 'all'));
+  assert.deepEqual(turn.volumes, [copies[1]?.name]);
+});
+
+test('deletes only the named snapshot, and lists no backups for that', async () => {
+  const turn = await BackupTurn.create();
+  const named = addSnapshot(turn, 2);
+  const tracker = await storeCopies(turn, [addSnapshot(turn, 1), named, addBackup(turn, 3)]);
+  await turn.harness.drive(pruneCopies(tracker, getGuestFacts(turn), [named]));
+  assert.deepEqual([turn.guest.snapshots, turn.harness.countCommands(/content/)], [['proxroll-20260201-0400-0000'], 0]);
+});
+
+test('deletes named copies of both kinds, but no backup that the administrator has taken over', async () => {
+  const turn = await BackupTurn.create();
+  const copies = [addSnapshot(turn, 1), addBackup(turn, 2), addBackup(turn, 3, {}, { notes: 'mine' })];
+  await turn.harness.drive(pruneCopies(await storeCopies(turn, copies), getGuestFacts(turn), copies));
+  assert.deepEqual([turn.guest.snapshots, turn.volumes], [[], [copies[2]?.name]]);
+});
+
+test('does not warn if named copies cannot be deleted now, because they are tried again within the hour', async () => {
+  const turn = await BackupTurn.create();
+  const copies = [addSnapshot(turn, 1)];
+  turn.harness.faults.arm({ host: 'pve2', does: { kind: 'fails', as: 'unreachable', when: 'before' } });
+  await turn.harness.drive(pruneCopies(await storeCopies(turn, copies), getGuestFacts(turn), copies));
+  assert.deepEqual([turn.guest.snapshots.length, turn.warnings], [1, []]);
+});
