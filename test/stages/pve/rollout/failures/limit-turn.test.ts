@@ -1,9 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { getAcceptanceId } from '../../../../../src/gates/admission/acceptable-findings.ts';
+import { runPreflightChecks } from '../../../../../src/stages/pve/preflight-checks/preflight.ts';
 import type { RunEvent } from '../../../../../src/model/run/event.ts';
+import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
+import type { Finding } from '../../../../../src/model/run/finding.ts';
+import { node } from '../../../../builders/cluster.ts';
 import type { NodeLimit } from '../../../../../src/model/run/node-limit.ts';
 import { PauseError, type PauseCode } from '../../../../../src/model/run/pause.ts';
-import { undoRebootPreparation } from '../../../../../src/stages/pve/rollout/failures/limit-turn.ts';
+import { findStricterLimit, undoRebootPreparation } from '../../../../../src/stages/pve/rollout/failures/limit-turn.ts';
 import { ChecksBlockedError, createBlockedPause } from '../../../../../src/stages/pve/steps/blocked-pause.ts';
 import { EngineHarness } from '../../../../engine/harness.ts';
 import {
@@ -168,4 +173,56 @@ test('calling off a reboot unsets noout, and leaves the guests until the node is
   );
   await harness.drive(undoRebootPreparation('pve2', harness.context));
   assert.deepEqual(harness.context.state().temporaryChanges, [stoppedVm]);
+});
+
+const [oldKernel, newKernel] = ['6.14.11-4-pve', '6.17.4-2-pve'];
+const unbuiltDriver: Finding = {
+  ...buildBlocker('next-boot'),
+  key: { kind: 'dkms', names: [`r8168@${newKernel}`, 'nvidia@6.17.2-1-pve'] },
+};
+const withHeaders = (...headers: readonly string[]) =>
+  node('pve2', { facts: { dkms: knownValue({ builds: [], modules: [], loaded: [], headers }) } });
+
+for (const [what, blockers, pve2, expected] of [
+  ['lacks the headers of its new kernel', [unbuiltDriver], withHeaders(oldKernel), 'reboot'],
+  ['has those headers', [unbuiltDriver], withHeaders(oldKernel, newKernel), undefined],
+  ['has another problem too', [unbuiltDriver, buildBlocker('memory')], withHeaders(oldKernel), undefined],
+  ['does not say which headers it has', [unbuiltDriver], node('pve2', { facts: { dkms: unknownValue('it failed') } }), undefined],
+  ['has no DKMS', [unbuiltDriver], node('pve2'), undefined],
+] as const)
+  test(`a driver that was not built ${expected === undefined ? 'pauses the run' : 'skips the reboot'} if the upgraded node ${what}`, async () => {
+    const { context } = await createTimerRun(upgraded);
+    const cluster = { ...context.getClusterState(), nodes: [node('pve1'), pve2, node('pve3')] };
+    const error = new ChecksBlockedError(blockers, { ...obstacle, suspects: ['pve2'] });
+    assert.equal(findStricterLimit(error, 'pve2', { ...context, getClusterState: () => cluster })?.skips, expected);
+  });
+
+test('does not offer to accept a finding in a resume, because the run goes on', async () => {
+  const installed = `{ dkms: 3.2.2-1, r8168-dkms: 8.055.00-1, proxmox-headers-${oldKernel}: 6.14.11-4 }`;
+  const { context } = await createTimerRun([], `nodes: { pve2: { kernels: [${newKernel}], installed: ${installed} } }`);
+  const scope = { when: 'before-node', node: 'pve2', run: context.state().run, temporaryChanges: [], reboots: true } as const;
+  const findings = runPreflightChecks(context.getClusterState(), context.runtime.config, scope);
+  const driver = findings.find(({ key }) => key?.kind === 'dkms') ?? assert.fail('the driver is not reported');
+  const offered = { ...driver, id: getAcceptanceId(driver) ?? '', advice: 'proxroll resume --accept' };
+  const error = new ChecksBlockedError([{ ...buildBlocker('memory'), advice: 'free memory' }, offered], obstacle);
+  const advice = String(findStricterLimit(error, 'pve2', context)?.advice);
+  assert.match(advice, /^free memory; .*headers/);
+  assert.doesNotMatch(advice, /--accept/);
+});
+
+test('a guest that an earlier run could not move either casts no doubt on the update', async () => {
+  const harness = await createTimerRun([patched, ...refusedByTarget]);
+  const failedDrain = { atMs: 1, headline: 'it is stuck', advice: '', guests: [stuckDb] };
+  harness.disk.files.set('inventory/machines.json', JSON.stringify({ machines: [{ title: 'pve2', failedDrain }] }));
+  await harness.drive(respondToFailure(stuck, 'pve2', harness.context.getClusterState(), harness.context));
+  assert.equal(harness.listEvents('warned')[0]?.limit?.skips, 'reboot');
+});
+
+test('one ignored shutdown among the stuck guests delays the next drain', async () => {
+  const limit = await findNewLimit(
+    stuck,
+    failOperation('shutdown', { mayStop: true }),
+    'guests: { 104: { kind: qemu, name: app, on: pve2, lock: backup } }',
+  );
+  assert.deepEqual([limit?.stuckGuests?.length, limit?.notBeforeMs !== undefined], [2, true]);
 });
