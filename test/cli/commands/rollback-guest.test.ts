@@ -1,7 +1,9 @@
 /** Tests what `proxroll rollback GUEST` asks, prints and passes to the service. `rollback-guest-runs.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CliActions } from '../../../src/cli/interfaces.ts';
+import { prepareGuestRollback, startGuestRollback } from '../../../src/cli/commands/rollback-guest.ts';
+import { CliSession } from '../../../src/cli/session.ts';
+import type { CliActions, CliEnvironment } from '../../../src/cli/interfaces.ts';
 import type { PlannedGuestRollback } from '../../../src/engine/start-and-resume/begin-guest-rollback.ts';
 import type { RollbackSave } from '../../../src/model/plan/rollback-save.ts';
 import { createRollbackFinding } from '../../../src/model/run/guest-rollback.ts';
@@ -85,7 +87,7 @@ for (const [options, situation] of [
   });
 
 test('a dry run plans the named snapshot, and starts nothing', async () => {
-  const { exit, out, requests, starts } = await call('--dry-run --snapshot proxroll-old');
+  const { exit, out, requests, starts } = await call('--dry-run --yes --snapshot proxroll-old');
   assert.deepEqual([exit, requests, starts], [0, [{ guest: 'media', snapshot: 'proxroll-old' }], []]);
   assert.match(out, /ct 120 \(media\)/);
 });
@@ -99,7 +101,7 @@ const endings: readonly (readonly [string, Situation, exit: number, message: Reg
     { planned: refusal },
     3,
     /cannot be rolled back now.*its pool is full.*free some space/s,
-    /"outcome": "blocked".*"evidence": "its pool is full"/s,
+    /"outcome": "blocked".*"findings": \[\s*\{.*"evidence": "its pool is full"/s,
   ],
   ['another run is unfinished', interrupted('start'), 4, /was interrupted, so nothing was started/, /"outcome": "blocked"/],
   ['another run has begun since the plan', interrupted('plan'), 4, /was interrupted, so nothing was started/, /"outcome": "blocked"/],
@@ -118,4 +120,18 @@ for (const [what, situation, exit, message, json] of endings)
 test('works beside a run that waits for its window', async () => {
   const events = [{ type: 'run.paused', code: 'window.closed', headline: 'it waits', evidence: '', advice: '' }] as const;
   assert.equal((await call('--yes', { other: { events, since: 'start' } })).starts.length, 1);
+});
+
+test('refuses a request of the web UI without preparing any JSON output', async () => {
+  const session = new CliSession({} as CliEnvironment);
+  const createActions = (runs: Awaited<ReturnType<CliActions['readRuns']>>) =>
+    ({
+      readRuns: () => Promise.resolve(runs),
+      isServiceActive: () => Promise.resolve(true),
+      planGuestRollback: () => Promise.resolve(refusal),
+    }) as Partial<CliActions> as CliActions;
+  await assert.rejects(prepareGuestRollback(session, createActions([]), { guest: 'media' }), { exit: 3 });
+  const busy = createActions([{ kind: 'read', state: toRunState([began]) }]);
+  await assert.rejects(startGuestRollback(session, busy, { vmid: 120, snapshot: 'proxroll-a' }), { exit: 5 });
+  assert.equal(session.jsonResult, undefined);
 });

@@ -66,3 +66,13 @@ test('refuses a guest that a paused run has reserved', async () => {
   const finding = await harness.drive(previewGuestRollback(harness.runtime, { guest: 'shop' }, []));
   assert.match('check' in finding ? finding.evidence : 'it is planned', /^it waits for /);
 });
+
+test('asks the stage that can roll a guest back, and treats the lack of one as a bug', async () => {
+  const { harness } = await createUpdatedGuest();
+  const { stages } = harness.runtime;
+  const specify = (later: typeof stages.later) =>
+    harness.drive(specifyGuestRollback({ ...harness.runtime, stages: { ...stages, later } }, { guest: 'shop' }));
+  const others = stages.later.filter((stage) => stage.resolveRollback === undefined);
+  assert.ok('purpose' in (await specify([...others, ...stages.later])));
+  await assert.rejects(specify(others), /no stage can roll a guest back/);
+});

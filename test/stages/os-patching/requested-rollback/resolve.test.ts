@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { poolFaults } from '../../../../sim/faults/pool.ts';
+import { withReservations } from '../../../../src/engine/start-and-resume/other-runs.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
@@ -224,4 +225,18 @@ test('says so if its backups are gone', async () => {
     evidence,
     /^its backup from before run 20260203-0400-0000 is no longer on storage usb.*; its backup from before run 20260201/,
   );
+});
+
+test('goes back in the stage that has taken the snapshot', async () => {
+  const turn = await createUpdatedGuest({ nights: ['snapshot', 'snapshot'], machineNights: [2] });
+  assert.deepEqual([(await choose(turn)).stage, (await choose(turn, first)).stage], ['machines', 'guests']);
+});
+
+test('cannot roll back a guest that a paused run has reserved', async () => {
+  const { harness } = await createUpdatedGuest();
+  await harness.recordChanges({ kind: 'guest-stopped', vmid: 120, guest: 'lxc', title: 'ct 120 (shop)', home: 'pve2' });
+  await harness.record({ type: 'run.paused', code: 'window.closed', headline: 'it waits', evidence: '', advice: '' });
+  const [runtime, cluster] = [withReservations(harness.runtime, [harness.context.state()]), harness.context.getClusterState()];
+  const result = await harness.drive(resolveGuestRollback(runtime, cluster, getShop(cluster), undefined));
+  assert.match('check' in result ? result.evidence : 'it is chosen', /^it waits for /);
 });

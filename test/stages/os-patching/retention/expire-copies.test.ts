@@ -1,6 +1,8 @@
 /** `kept-snapshots.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readRecordsBeforeRun } from '../../../../src/engine/records/record-store.ts';
+import { unknownValue } from '../../../../src/model/query-result.ts';
 import type { RunEventPayload } from '../../../../src/model/run/event.ts';
 import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
 import {
@@ -66,7 +68,7 @@ test('lets a date wait while a backup runs on the same node', async () => {
   const site = await ExpirySite.create({ 120: { copy: 'expired' }, 121: { copy: 'expired', on: 'pve3' } });
   const { world } = site.harness;
   world.tasks.start(world.node('pve2'), 'vzdump', '102');
-  world.tasks.start(world.node('pve3'), 'vncproxy', '103');
+  world.tasks.start(world.node('pve3'), 'qmigrate', '103');
   assert.deepEqual(await expire(site), [120]);
 });
 
@@ -222,6 +224,7 @@ test('frees a shared pool on all nodes, and none for a guest that is gone', asyn
 
 test('deletes a kept snapshot before a migration only if it would prevent that', async () => {
   const site = await ExpirySite.create({
+    119: { copy: 'untimed' },
     120: { copy: 'kept' },
     121: { copy: 'kept' },
     122: { copy: 'kept', storage: 'shared' },
@@ -229,5 +232,36 @@ test('deletes a kept snapshot before a migration only if it would prevent that',
     124: { copy: 'kept', record: { isGone: true } },
   });
   for (const vmid of [121, 122, 123, 124, 999]) await site.harness.drive(releaseSnapshotsBeforeMigration(vmid, site.harness.context));
-  assert.deepEqual(site.remaining, [120, 122, 123, 124]);
+  assert.deepEqual(site.remaining, [119, 120, 122, 123, 124]);
+});
+
+test('deletes an expired snapshot beside a copy without a date', async () => {
+  const name = `proxroll-${copyRun}`;
+  const backup = {
+    run: copyRun,
+    atMs: 1,
+    name: 'nas:backup/a',
+    state: 'kept',
+    backup: { storage: 'nas', node: 'pve2', leftOut: [] },
+  } as const;
+  const snapshot = { run: copyRun, atMs: 1, name, state: 'kept', retention: { reason: 'verified-update', untilMs: 2 } } as const;
+  assert.deepEqual(await expire(await ExpirySite.create({ 120: { copy: 'expired', record: { copies: [backup, snapshot] } } })), []);
+});
+
+test('deletes nothing if the guests cannot be listed', async () => {
+  const site = await ExpirySite.create({ 120: { copy: 'expired' } });
+  const { context } = site.harness;
+  const cluster = { ...context.getClusterState(), guests: unknownValue('no quorum') };
+  await site.harness.drive(expireCopiesAfterRun([], { ...context, getClusterState: () => cluster }));
+  assert.deepEqual(site.remaining, [120]);
+});
+
+test('reads no other run if no copy has a date', async () => {
+  const { harness } = await ExpirySite.create({ 120: { copy: 'untimed' }, 121: { copy: 'expired', record: { isGone: true } } });
+  await harness.drive(readRecordsBeforeRun(harness.context));
+  const ports = {
+    ...harness.runtime.ports,
+    store: new Proxy(harness.runtime.ports.store, { get: () => assert.fail('the state folder is read') }),
+  };
+  await harness.drive(expireCopiesAfterRun([], { ...harness.context, runtime: { ...harness.runtime, ports } }));
 });

@@ -43,7 +43,7 @@ async function complete({ changes = () => [withMissingDisk], hasDisk = false, sk
   const turn = await createStoredGuest({ kind: 'qemu', guestYaml: 'status: stopped', ...options });
   const { harness, guest } = turn;
   const { store, clock } = harness.runtime.ports;
-  for (const name of ['proxroll-20260226-0400-0001', 'proxroll-20260227-0400-0001', snapshot, 'mine'])
+  for (const name of ['proxroll-20260226-0400-0001', 'proxroll-20260227-0400-0001', snapshot])
     await harness.runByHand('pve2', 'qm', 'snapshot', '120', name);
   guest.lock = 'rollback';
   if (!hasDisk) removeDisk(turn, snapshot);
@@ -128,7 +128,7 @@ for (const [what, changes] of [
   ['was only stopped by the earlier run', () => [stopped]],
 ] as const)
   test(`only prints the commands for the missing disk of a guest that ${what}`, async () => {
-    const { harness, warnings } = await complete({ changes });
+    const { harness, warnings } = await complete({ changes, prepare: ({ guest }) => (guest.snapshots = [...guest.snapshots, 'mine']) });
     assert.deepEqual(harness.changingCommands, []);
     assert.match(warnings.join(), /^a rollback has removed pve\/vm-120-disk-0, so do not delete any of its snapshots \| /);
     assert.ok(

@@ -36,7 +36,7 @@ const withDatabase = (age: string): StoredGuestOptions => ({
 
 test('requires the save of a guest that has written to a database since its snapshot', async () => {
   const handler = { ...plainHandler, remember: () => Promise.resolve({ boot: 'b1' }) };
-  assert.deepEqual(await decide(await createStoredGuest(withDatabase('0s')), {}, handler), {
+  assert.deepEqual(await decide(await createStoredGuest(withDatabase('5m')), {}, handler), {
     boot: 'b1',
     kind: 'snapshot',
     isRequired: true,

@@ -111,3 +111,10 @@ for (const [percent, expected] of [
     const { storages } = await read(turn);
     assert.equal(await turn.harness.drive(assessSecondSnapshotOnStorages(storages)), expected);
   });
+
+test('does not run zfs on a suspended pool, where it would fail', async () => {
+  const turn = await createStoredGuest({ kind: 'qemu', disk: 'zfs' });
+  injectFault(turn, poolFaults.becomes('zfs', 'pve2', 'unhealthy'));
+  await assess(turn);
+  assert.deepEqual([turn.harness.countCommands(/^pve2: zpool /), turn.harness.countCommands(/^pve2: zfs /)], [1, 0]);
+});
