@@ -1,10 +1,6 @@
 /** The files under "What can stop a guest or reboot a node" in ARCHITECTURE.md, except those of other groups. */
 import type { AreaGroup } from './group.ts';
 
-const requestedRollback = 'test/cli/commands/rollback-guest.test.ts';
-const savedState = 'test/whole-runs/saved-state.test.ts';
-const keptSnapshots = 'test/stages/os-patching/retention/kept-snapshots.test.ts';
-
 export const disruptionGroup: AreaGroup = {
   name: 'disruption',
   requiredPercent: 90,
@@ -71,24 +67,11 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot/stopped-guests.ts',
   ],
   extraTests: {
-    'engine/start-and-resume/begin-guest-rollback': [requestedRollback],
-    'stages/os-patching/requested-rollback/resolve': [requestedRollback],
-    'stages/os-patching/requested-rollback/plan': [requestedRollback],
-    'stages/os-patching/rollback/save-step': [savedState, requestedRollback],
-    'stages/os-patching/rollback/own-entry': [savedState],
-    'stages/os-patching/saved-state/plan-save': [savedState],
-    'stages/os-patching/saved-state/save-copy': [savedState],
-    'stages/os-patching/saved-state/database-activity': [savedState],
-    'stages/os-patching/retention/expire-copies': [keptSnapshots],
-    'inventory/expire-copies': [keptSnapshots],
     'stages/pve/discovery/storage/nfs-writers': ['test/stages/pve/discovery/storage/share-writers.test.ts'],
-    'stages/pve/steps/reboot/stopped-guests': ['test/whole-runs/stopped-guests.test.ts'],
-    'stages/pve/steps/reboot/suspend-autostart': ['test/whole-runs/stopped-guests.test.ts'],
     'stages/pve/rollout/failures/limit-turn': ['test/stages/pve/rollout/failures/stop-node-work.test.ts'],
     'stages/os-patching/retention/prune-copies': ['test/stages/os-patching/backup/earlier-backups.test.ts'],
     'model/guest-policies/evacuation-method': ['test/model/guest-policies/evacuation-method-table.test.ts'],
     'model/plan/drain-scope': ['test/stages/pve/plan/drain-reasons.test.ts', 'ha-service-update-leaves-other-guests-alone'],
-    'stages/pve/migration/ha-servers': ['test/cli/worsened-ha-target.test.ts'],
     'stages/pve/steps/ha/ha-maintenance': ['test/stages/pve/migration/ha-servers.test.ts'],
     'stages/pve/steps/return/return-permission': [
       'paused-while-containers-return',
@@ -97,11 +80,6 @@ export const disruptionGroup: AreaGroup = {
       'patched-node-gets-worse-while-containers-return',
     ],
     'stages/os-patching/rollback/rollback-steps': ['test/stages/os-patching/snapshot-repair/snapshot-repair.test.ts'],
-    'stages/os-patching/snapshot-repair/snapshot-repair': [
-      'test/stages/os-patching/rollback/rollback-steps.test.ts',
-      'test/stages/os-patching/storage/storage-readiness.test.ts',
-    ],
-    'stages/os-patching/storage/missing-disks': ['test/stages/os-patching/storage/storage-readiness.test.ts'],
-    'stages/os-patching/rollback/earlier-rollbacks': ['test/stages/os-patching/storage/storage-readiness.test.ts'],
+    'stages/os-patching/snapshot-repair/snapshot-repair': ['test/stages/os-patching/rollback/rollback-steps.test.ts'],
   },
 };
