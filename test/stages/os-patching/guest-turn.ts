@@ -40,7 +40,7 @@ export class GuestTurn {
     attempts = 3,
   }: GuestTurnOptions = {}): Promise<GuestTurn> {
     const harness = await EngineHarness.fromScenario(`
-guests: { 120: { kind: ${kind}, name: shop, on: pve2, inside: { ${insideYaml} }, ${kind === 'qemu' ? `config: { agent: '1', ${vmConfigYaml} },` : ''} ${guestYaml} }, 121: { on: pve2, ${yaml.includes('served-by') ? 'storage: nas' : ''} } }
+guests: { 120: { kind: ${kind}, name: shop, on: pve2, inside: { ${insideYaml} }, ${kind === 'qemu' ? `config: { agent: '1', ${vmConfigYaml} },` : ''} ${guestYaml} }, 121: { on: pve2, ${yaml.includes('nas: {') ? 'storage: nas' : ''} } }
 config: { attempts: { other: ${attempts} }, guests: { patch: { 120: { name: shop, snapshot: ${snapshot}, ${settingsYaml} } } } }
 ${yaml}`);
     return new GuestTurn(harness, kind);

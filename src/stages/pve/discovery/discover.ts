@@ -128,7 +128,12 @@ async function readCluster(
       reachable,
       previous?.pathMounts,
     ).then((pathMounts) =>
-      locateStorageServers({ ...getClusterSettings(view.cluster, runtime.config), guests: view.guests, pathMounts }, reachable, view.macs),
+      locateStorageServers(
+        { ...getClusterSettings(view.cluster, runtime.config), guests: view.guests, pathMounts },
+        reachable,
+        view.macs,
+        runtime.config,
+      ),
     ),
     locateNameServers(resolvers, view, local, runtime.ports, previous?.nameServers),
     readThinPools(view, reachable, runtime.config),

@@ -75,6 +75,11 @@ test('takes no second snapshot on a storage that the node does not list', async 
 const obstacles: readonly (readonly [string, StoredGuestOptions, RegExp])[] = [
   ['exists only on other nodes', { usbYaml: 'nodes: [pve1, pve3]' }, /^pve2 has no storage usb/],
   ['is served by the guest', { usbType: 'nfs', usbYaml: 'server: shop' }, /^it serves its own backup storage usb$/],
+  [
+    'has the address of the guest, with no backup job',
+    { usbType: 'nfs', usbYaml: 'served-by: 120', settingsYaml: 'backup: usb' },
+    /^it serves its own backup storage usb$/,
+  ],
   ['is nearly full', { usbYaml: 'total: 100GiB, used: 102300MiB' }, /^storage usb on pve2 has 100 MiB free/],
   ['allows no protected backup', { usbYaml: 'max-protected-backups: 0' }, /no further protected backup/],
 ];

@@ -2,6 +2,7 @@
 import type { HostShell } from '../../../../clients/core/command.ts';
 import { ipAddressesQuery } from '../../../../clients/linux/network.ts';
 import { tryQuery } from '../../../../clients/core/query.ts';
+import type { Config } from '../../../../config/schema.ts';
 import { isIpAddress, listStorageServers, listStoragesUsedByGuest } from '../../../../gates/disruption/dependencies.ts';
 import { isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../../model/omit-undefined.ts';
@@ -27,6 +28,7 @@ export async function locateStorageServers(
   cluster: Pick<ClusterState, 'storageServers' | 'guests' | 'pathMounts' | 'mayHaveBackupJobs'>,
   nodes: readonly HostShell[],
   guestsByMac: ReadonlyMap<string, number>,
+  config: Pick<Config, 'guests'>,
 ): Promise<LocatedStorage> {
   const { guests, pathMounts = [] } = cluster;
   const mounts = pathMounts.length === 0 ? {} : { pathMounts };
@@ -35,8 +37,10 @@ export async function locateStorageServers(
   const listUsed = (guest: GuestFacts) => nodes.flatMap(({ host }) => listStoragesUsedByGuest({ ...guest, node: host.name }, cluster));
   const used = new Set(all.length === 0 ? [] : valueOrDefault(guests, []).flatMap(listUsed));
   const required = new Set(all.flatMap(({ storage, server }) => (used.has(storage) ? [server] : [])));
-  // A backup job may write to any other server. Those are left out if they cannot be located, so that they never block a run.
-  const servers = [...new Set([...required, ...(cluster.mayHaveBackupJobs === true ? all.map(({ server }) => server) : [])])];
+  // A backup, a job's or our own, may go to another server. Those are left out if they cannot be located, so that they never block a run.
+  const ownTargets = Object.values(config.guests.patch).map((entry) => (typeof entry === 'object' ? entry.backup : undefined));
+  const targets = all.filter(({ storage }) => cluster.mayHaveBackupJobs === true || ownTargets.includes(storage));
+  const servers = [...new Set([...required, ...targets.map(({ server }) => server)])];
   if (servers.length === 0) return { ...mounts, storageRoutes: [] };
   const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));
   const needsIpv6 = resolved.some(({ addresses }) => valueOrDefault(addresses, []).some((address) => address.includes(':')));
