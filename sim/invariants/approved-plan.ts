@@ -20,17 +20,17 @@ export function findBindingPlans(history: RunHistory, atMs: number): readonly Pl
   const began = past.map(({ event }) => event.type).lastIndexOf('run.began');
   // An approval says nothing about a run that somebody starts on another node.
   if (past[began]?.by !== onDisk.by) return undefined;
-  const start = past[began].event;
+  const isRollback = startsRollback(past[began]);
   // An operator starts a rollback, so the timer's approval says nothing about it.
-  if (start.type === 'run.began' && (start.rollback ?? start.guestRollback) !== undefined && !admission.isConfirmed) return undefined;
+  if (isRollback && !admission.isConfirmed) return undefined;
   const approvals = listApprovalsOfRun(history, began).filter(({ journalLength }) => journalLength <= past.length);
   const during = approvals.filter(({ journalLength }) => journalLength > began).map(({ plan }) => plan);
   const before = approvals.filter(({ journalLength }) => journalLength <= began).slice(-1);
   const needsApproval = getConfigAt(history, atMs).timer === 'approved-plans';
-  // The confirmation of a rollback says nothing about the run after it.
+  // The confirmation of a rollback says nothing about the run after it, nor that of a run about a later rollback.
   const isSpent = past
     .slice(before[0]?.journalLength ?? began, began)
-    .some(({ event }) => event.type === 'run.began' && (event.rollback ?? event.guestRollback) !== undefined);
+    .some((entry) => entry.event.type === 'run.began' && (isRollback || startsRollback(entry)));
   if ((admission.isConfirmed && !isSpent) || (isAdmittedAsTimerRun(history, past[began].atMs) && needsApproval))
     return [...before.map(({ plan }) => plan), ...during];
   if (!needsApproval || !wasResumedByTimer(history, atMs)) return undefined;
@@ -46,6 +46,10 @@ export function findBindingPlans(history: RunHistory, atMs: number): readonly Pl
     entry.event.type === 'plan.made' || (entry.event.type === 'plan.revised' && entry.atMs < takenOverAtMs) ? [entry.event.plan] : [],
   );
   return [...own, ...during];
+}
+
+function startsRollback({ event }: RunHistory['journal'][number]): boolean {
+  return event.type === 'run.began' && (event.rollback ?? event.guestRollback) !== undefined;
 }
 
 /** The process that continues a run after a crash or the reboot of its node acts for whoever resumed the run last. */

@@ -70,3 +70,25 @@ for (const { protection, world, approved, executed, violation } of [
       `invariant 21 (nothing changes without the required approval): ${violation}`,
     ]);
   });
+
+test("judges a rollback by its own confirmation, and not by the earlier run's", async () => {
+  const text = `intent: A rollback must follow the plan that was confirmed for it
+world: three-nodes
+approved: shown
+due: []
+nodes: { pve2: { pending: [{ name: curl, from: '1', to: '2', older: ['1'] }] } }
+do:
+  - { when: +1h after run finished, person: rolls-back, node: pve2, package: curl }
+expect: { run: finished }
+`;
+  const { problems, history } = await runScenario(parseScenario(text, 'rollback'), runProxrollAgent);
+  assert.deepEqual(problems, []);
+  const [update, rollback] = history.admission.approvals;
+  assert.ok(update !== undefined && rollback !== undefined);
+  const judge = (...approvals: (typeof update)[]) => listBrokenInvariants({ ...history, admission: { ...history.admission, approvals } });
+
+  assert.deepEqual(judge(update), []);
+  assert.deepEqual(judge(update, { ...rollback, plan: update.plan }), [
+    'invariant 21 (nothing changes without the required approval): curl 1 was installed on pve2, but is not in the approved plan',
+  ]);
+});
