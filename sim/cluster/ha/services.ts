@@ -297,6 +297,11 @@ export class SimHaServices {
     if (from === undefined || to === undefined || !from.alive) return;
     if (service.work === 'asked') {
       if (this.#lacksLrm(service) || this.#isLrmRestarting(service)) return;
+      // The node was lost before the master saw an earlier move end (EWRONG_NODE in PVE::HA; not recorded).
+      if (service.guest.node !== service.node) {
+        this.setState(service, 'error');
+        return;
+      }
       if (service.guest.lock === 'migrate') this.setState(service, 'started');
       if (service.guest.lock !== undefined) return;
       this.#work(service, this.#relocate(service.guest, from, to));

@@ -305,3 +305,17 @@ test('a settled world has no pending timers', async () => {
   assert.equal(clock.waiting, 0);
   assert.ok(world.nodes.every(({ joined }) => joined));
 });
+
+test('the HA manager gives up a move whose guest is no longer on its node', async () => {
+  const { world, clock, run } = createTestWorld({ ...threeNodeWorld, guests: { 102: { on: 'pve2', ha: { state: 'started' } } } });
+  await run('pve1', 'ha-manager crm-command node-maintenance enable pve2');
+  for (let second = 0; second < 300 && world.guest(102).node === 'pve2'; second++) await clock.pass(s);
+  const target = world.guest(102).node;
+  assert.notEqual(target, 'pve2');
+
+  // The node is back before its services are recovered, and the master has not seen the move end.
+  world.boot.cutPower(world.node('pve2'), 'power', true);
+  await clock.pass(600 * s);
+  assert.match((await run('pve1', 'ha-manager status')).stdout, /service vm:102 \(pve2, error\)/);
+  assert.deepEqual([world.guest(102).node, world.guest(102).status], [target, 'running']);
+});
