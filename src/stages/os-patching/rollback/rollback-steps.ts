@@ -23,6 +23,7 @@ import { getRollbackSnapshotName, isGuestUnderHa } from '../snapshots/snapshot-s
 import {
   closeRefusedRollback,
   getRollbackProgress,
+  readSnapshotLeftovers,
   recordUnfinishedRollback,
   recoverUnfinishedRollback,
 } from '../snapshot-repair/snapshot-repair.ts';
@@ -148,17 +149,20 @@ function hasStartedDuringStep(step: MachineStep, context: RunContext): Promise<b
 export const rollBackGuestHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'the rollback to finish' },
   {
-    run: async (step, { hostShell, unit, guest, job }, context) => {
+    run: async (step, tool, context) => {
+      const { hostShell, unit, guest, job } = tool;
+      const name = getRollbackSnapshotName(step, context) ?? '';
       const hasBegun = findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
       if (hasBegun && job.kind === 'succeeded') getRollbackProgress(context).set(step.id, 'succeeded');
       // The probe of a resumed step may have started a repair, which the next probe follows up.
       if (job.kind === 'working' || (hasBegun && job.kind !== 'absent')) return;
+      // It may also be waiting to start one. Until then, the lock of the first attempt would refuse another.
+      if (hasBegun && (await readSnapshotLeftovers(tool, name, 'rollback')).kind !== 'none') return;
       await assertGuestOutsideHa(step, context);
       assertRollbackAllowed(step, context);
       // The shutdown may have taken minutes. After a refusal the guest is started again.
       await wrapQueryErrorAsStepNotStarted(assertStoragesCanRollBack(step, context));
       await wrapQueryErrorAsStepNotStarted(assertSavedStateCurrent(step, context));
-      const name = getRollbackSnapshotName(step, context) ?? '';
       // The guest is recorded as stopped by this run even if it is still running, because the rollback will stop it.
       await recordUnfinishedRollback(step, name, context);
       if (!hasBegun) getRollbackProgress(context).set(step.id, 'first-attempt');
