@@ -59,10 +59,10 @@ function classifyCommand(
   // The HA manager moves or recovers the guests of a node that the run has put into maintenance, without a command for each.
   const wasMovedByHa = (home: string, { action, machine, at }: TimedWorldCommand): boolean =>
     action === 'maintenance-on' && machine === home && findGuestNodeAt(command.vmid, at, history) === home;
-  const goesHome = (move: TimedWorldCommand | undefined): boolean =>
-    move?.action === 'migrate' &&
-    earlier.some((other) => (other.action === 'migrate' ? isSameGuest(other) && other.node === move.to : wasMovedByHa(move.to, other)));
-  if (command.action === 'migrate') return goesHome(command) ? 'moves-home' : 'disrupts';
+  const hasLeft = (home: string | undefined): boolean =>
+    home !== undefined &&
+    earlier.some((other) => (other.action === 'migrate' ? isSameGuest(other) && other.node === home : wasMovedByHa(home, other)));
+  if (command.action === 'migrate') return hasLeft(command.to) ? 'moves-home' : 'disrupts';
   if (command.action === 'restart') return 'disrupts';
   // A guest is also shut down in order to roll it back, or to bring it home if it cannot migrate live.
   const isSave = (other: TimedWorldCommand): boolean =>
@@ -74,7 +74,13 @@ function classifyCommand(
     );
   const next = later.find((other) => isSameGuest(other) && other.action !== 'shutdown' && other.action !== 'unlock');
   if (next !== undefined && (next.action === 'rollback' || isSave(next))) return 'harmless';
-  return goesHome(next) ? 'moves-home' : 'disrupts';
+  // No migration follows if the guest ignores the shutdown.
+  return hasLeft(next?.action === 'migrate' ? next.to : findNodeOfReturnStep(command, history)) ? 'moves-home' : 'disrupts';
+}
+
+function findNodeOfReturnStep({ atMs }: TimedWorldCommand, { journal }: RunHistory): string | undefined {
+  const last = journal.filter((entry) => entry.atMs <= atMs && entry.event.type === 'step.started').at(-1)?.event;
+  return last?.type === 'step.started' ? /^(?:pve|put-back)\/([^/]+)\/return$/.exec(last.step)?.[1] : undefined;
 }
 
 function findGuestNodeAt(vmid: number, factIndex: number, { facts, world }: RunHistory): string | undefined {

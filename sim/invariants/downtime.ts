@@ -30,10 +30,19 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
       );
     // An upgrade that interrupts the network may stop guests early, because they would be unreachable anyway.
     if (event.type === 'package.changed' && networkDisruptingPackages.test(event.name)) upgraded.delete(event.node);
+    if (event.type === 'apt.ended' && event.exitCode !== 0 && isNetworkUpdatePending(event.node, index, history))
+      upgraded.delete(event.node);
     const guests = event.type === 'apt.ended' && event.what === 'upgrade' ? (upgraded.get(event.node) ?? []) : [];
     if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} stayed down while ${event.node} was upgraded`;
   }
   return undefined;
+}
+
+/** An upgrade that fails or is interrupted may not have reached the package for which the guests were stopped. */
+function isNetworkUpdatePending(node: string, index: number, { facts, world }: RunHistory): boolean {
+  const isInstalled = (name: string): boolean =>
+    facts.slice(0, index).some(({ event }) => event.type === 'package.changed' && event.node === node && event.name === name);
+  return (world.findNode(node)?.spec.pending ?? []).some(({ name }) => networkDisruptingPackages.test(name) && !isInstalled(name));
 }
 
 /** Such a guest is asked before others are restarted, so that they are spared if it still refuses. */

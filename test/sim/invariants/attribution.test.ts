@@ -412,6 +412,33 @@ test("a consumer's second shutdown is no new disruption only after a boot, and w
   assert.equal(countDisruptions(nodeBoots, consumerRuns, serverStops), 3);
 });
 
+test('a shutdown that the guest ignores belongs to its move home only while the guests of the node that it left are returned', () => {
+  const countDisruptions = (step: string) => {
+    const begins: Entry = { journal: { type: 'step.started', step, why: '', remembered: {} } };
+    return listDisruptions(buildHistory({}, [runMovesGuest, begins, ...asksToStop(101, 'pve3')])).length;
+  };
+  assert.equal(countDisruptions('pve/pve1/return'), 1);
+  assert.equal(countDisruptions('put-back/pve1/return'), 1);
+  assert.equal(countDisruptions('pve/pve2/return'), 2);
+  assert.equal(countDisruptions('pve/pve1/drain'), 2);
+});
+
+test("a guest may be down during an upgrade that is interrupted before it reaches the network's package", () => {
+  const judgeUpgrade = (name: string, exitCode: number, ...earlier: readonly Entry[]) => {
+    const nodes = { ...threeNodeWorld.nodes, pve1: { ...threeNodeWorld.nodes['pve1'], pending: [{ name, from: '1', to: '2' }] } };
+    const ends: Entry = { type: 'apt.ended', node: 'pve1', what: 'upgrade', exitCode };
+    const entries = [...earlier, stops(101, 'pve1', 'shutdown'), upgrades('pve1'), ends];
+    return judge(18, buildHistory({ nodes }, entries, { guests: { policy: { 101: 'shutdown' } } }));
+  };
+  const violation = 'ct 101 stayed down while pve1 was upgraded';
+  const installs = (node: string): Entry => ({ type: 'package.changed', node, name: 'openvswitch-switch', from: '1', to: '2' });
+  assert.equal(judgeUpgrade('openvswitch-switch', 143), undefined);
+  assert.equal(judgeUpgrade('openvswitch-switch', 143, installs('pve2')), undefined);
+  assert.equal(judgeUpgrade('openvswitch-switch', 143, installs('pve1')), violation);
+  assert.equal(judgeUpgrade('openvswitch-switch', 0), violation);
+  assert.equal(judgeUpgrade('curl', 143), violation);
+});
+
 const shutsDownTiedGuests = { guests: { policy: { all: 'migrate-or-shutdown' } } };
 const haGuests = { 101: haContainer, 102: { ...haContainer, name: 'mail' } };
 
