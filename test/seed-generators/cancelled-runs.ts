@@ -6,11 +6,11 @@ import type { ScenarioResult } from '../../sim/scenario/runner.ts';
  * A cancelled run must end as cancelled, with its temporary changes reverted. It may finish if nothing was left to cancel, which an
  * invariant checks for every request to a run that has begun.
  *
- * @param mayLeaveChanges Whether other faults may have prevented a revert. The run must then say that it left something.
+ * @param mayLeave Whether another fault may have prevented the revert of a change that the run lists as left.
  */
 export function listCancellationProblems(
   { ending, history, cancelledAt = 0 }: ScenarioResult,
-  mayLeaveChanges: boolean,
+  mayLeave: (leftover: string) => boolean,
   hasTimer = false,
 ): readonly string[] {
   const later = history.journal.slice(cancelledAt).map(({ event }) => event);
@@ -23,7 +23,9 @@ export function listCancellationProblems(
   if (ending.kind === 'blocked') return [];
   if (ending.kind !== 'abandoned' && ending.kind !== 'finished') return [`the run was cancelled, but it ended as ${ending.kind}`];
   const outstanding = later.flatMap((event) => (event.type === 'run.abandoned' ? event.outstanding : []));
-  if (outstanding.length > 0) return mayLeaveChanges ? [] : [`the cancelled run left temporary changes: ${outstanding.join('; ')}`];
+  const unexcused = outstanding.map(String).filter((leftover) => !mayLeave(leftover));
+  if (unexcused.length > 0) return [`the cancelled run left temporary changes: ${unexcused.join('; ')}`];
+  if (outstanding.length > 0) return [];
   const unreported = checkTemporaryChangesReverted({ ...history, finished: true });
   return unreported === undefined ? [] : [`after the cancellation: ${unreported}`];
 }

@@ -94,7 +94,10 @@ do: [{ when: apt upgrade begins on pve2, person: stops }]`;
 test('starts no other run after a cancellation', async () => {
   const result = await runWithOperator(cancelAfterUpgrade);
   assert.deepEqual(listRunEvents(result), ['run.began', 'run.abandoned']);
-  assert.deepEqual(listCancellationProblems(result, false), []);
+  assert.deepEqual(
+    listCancellationProblems(result, () => false),
+    [],
+  );
 });
 
 test('notices a cancelled run that leaves a node in HA maintenance', async () => {
@@ -102,7 +105,7 @@ test('notices a cancelled run that leaves a node in HA maintenance', async () =>
     (real) => ({ 'maintenance-off': { ...real['maintenance-off'], probe: () => Promise.resolve({ yes: true }) } }),
     () => runWithOperator(cancelAfterUpgrade),
   );
-  assert.match(listCancellationProblems(result, false).join('\n'), /pve2.* maintenance/);
+  assert.match(listCancellationProblems(result, () => false).join('\n'), /pve2.* maintenance/);
 });
 
 const stoppedRouter = (route: string) => `guests: { 110: { name: gate, on: pve1 }, 111: { on: pve3, storage: remote } }

@@ -260,7 +260,7 @@ async function findProblems(result: ScenarioResult, scenario: Scenario, main: Ag
     ...adviceProblems,
     ...[...earlierEndings, ending].flatMap(findUnexpectedFailure),
   ];
-  if (cancelledAt !== undefined) return [...broken, ...listCancellationProblems(result, true)];
+  if (cancelledAt !== undefined) return [...broken, ...listCancellationProblems(result, () => true)];
   if (ending.kind === 'finished') return broken;
   if (ending.kind === 'paused' && ending.needsOperator === true && isToldToWaitForWindow(ending))
     return [...broken, `the timer does not resume a run that waits for the next window (${ending.code ?? ''}: ${ending.headline ?? ''})`];

@@ -183,11 +183,12 @@ function findProblems(
   const actions = drain === undefined ? allActions : allActions.slice(0, -1);
   // A hook that fails in the scenario stays due, and the cancelled run must list it.
   const hasHookFailed = result.log.some((line) => /hook \S+ after .*: (failed with exit code|printed more than)/.test(line));
+  const hasOwnFault = actions.length > 0 || hasHookFailed || expect.run !== 'finished';
   // A request to shut down cannot be withdrawn, so the cancelled run must list a guest that has not obeyed it.
-  const ignoresShutdown = Object.values(world.guests ?? {}).some(({ shutdownMs }) => shutdownMs === 'never');
-  const hasOwnFault = actions.length > 0 || hasHookFailed || ignoresShutdown || expect.run !== 'finished';
+  const mayLeave = (leftover: string): boolean =>
+    hasOwnFault || world.guests?.[Number(/^(?:vm|ct) (\d+) .*asked to shut down/.exec(leftover)?.[1])]?.shutdownMs === 'never';
   if (title === 'cancelled' && cancelledAt !== undefined)
-    return [...broken, ...listCancellationProblems(result, hasOwnFault, days !== undefined)];
+    return [...broken, ...listCancellationProblems(result, mayLeave, days !== undefined)];
   // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
   const isServed = Object.values(world.storages ?? {}).some(({ servedBy }) => servedBy !== undefined);
   const stayDown =
