@@ -296,7 +296,7 @@ export const pveCheckExplanations: Readonly<
   'guest-locks': {
     means: 'A guest is locked, usually by a backup or snapshot.',
     fix: rich`Wait for the task to finish. If you are sure that no task is running, remove the stale lock with ${cmd`qm unlock VMID`} or ${cmd`pct unlock VMID`}.`,
-    more: 'proxroll removes only the locks that its own migrations left behind after a power failure, and those of its own failed snapshots. Hibernated guests stay where they are.',
+    more: 'proxroll removes only the locks that its own migrations, snapshots, backups and rollbacks have left behind. Hibernated guests stay where they are.',
   },
   'guest-policy': {
     means:
