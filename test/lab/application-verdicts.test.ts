@@ -19,8 +19,7 @@ const limitMs = 20 * 60_000;
 
 function createRecordedShell(answers: Answers): HostShell {
   const answer = ({ argv }: ShellCommand): CommandResult => {
-    // Some recordings are older than the query for the time of a unit's conditions.
-    const recorded = answers[posixQuoteAll(argv)] ?? answers[posixQuoteAll(argv).replace(',ConditionTimestamp', '')];
+    const recorded = answers[posixQuoteAll(argv)];
     assert.ok(recorded, `run the lab's applications proof with --record, because it has no answer to: ${posixQuoteAll(argv)}`);
     return { ...recorded, tookMs: 0 };
   };
@@ -61,13 +60,8 @@ async function replayVerification(baseline: MachineHealthBaseline, polls: readon
 async function replayCase(suite: Suite, name: string): Promise<readonly (string | undefined)[]> {
   const recording = readRecording(suite, name);
   const hostShell = createRecordedShell(recording.baseline);
-  // Some recordings are older than the list of UDP ports, or than the questions to servers.
-  const hasCommand = (part: string): boolean => Object.keys(recording.baseline).some((command) => command.includes(part));
   const lists = await observeBaseline(hostShell);
-  const baseline = {
-    ...(hasCommand('ss -H -l -u') ? await addUdpBaseline(hostShell, lists) : lists),
-    ...(hasCommand("' ask ") ? await observeBaselineReplies(hostShell, lists) : {}),
-  };
+  const baseline = { ...(await addUdpBaseline(hostShell, lists)), ...(await observeBaselineReplies(hostShell, lists)) };
   return Promise.all(recording.verifications.map((polls) => replayVerification(baseline, polls)));
 }
 
