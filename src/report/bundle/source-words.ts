@@ -1,12 +1,12 @@
 /** The words of proxroll's own messages and parsers, and the field names of its model. `npm run bundle-words` generates this file. */
 
 export const sourceWords: string = `
-/-----begin /-----end /-pve /.cache /.exec /.test //p /_npx /active-operations /admin/datastore /admin/gc /admin/prune /admin/sync
-/admin/verify /api /api/auth/login /api/login /api/s /api/self/sites /api/system/reboot /api/v2 /bin /bin/sh /boot /boot/efi
-/boot/firmware /boot/grub /boot/grub/grub.cfg /boot/grub/grubenv /boot/initrd.img /boot/vmlinu /boot/vmlinuz /bot /by-uuid /canary
-/ceph /ceph-daemon /certificate.pem /class /cluster /cluster/backup /cluster/config/qdevice /cluster/firewall/ipset
-/cluster/ha/resources /cluster/ha/status/manager_status /cluster/options /cluster/resources /cluster/tasks /comm /containers/cache
-/containers/storage /containers/storage/db.sql /containers/storage/libpod /content /dev /dev/disk/by-id
+/-----begin /-----end /-pve /-truncated /.cache /.exec /.test //p /_npx /active-operations /admin/datastore /admin/gc /admin/prune
+/admin/sync /admin/verify /api /api/auth/login /api/login /api/s /api/self/sites /api/system/reboot /api/v2 /bin /bin/sh /boot
+/boot/efi /boot/firmware /boot/grub /boot/grub/grub.cfg /boot/grub/grubenv /boot/initrd.img /boot/vmlinu /boot/vmlinuz /bot
+/by-uuid /canary /ceph /ceph-daemon /certificate.pem /class /cluster /cluster/backup /cluster/config/qdevice
+/cluster/firewall/ipset /cluster/ha/resources /cluster/ha/status/manager_status /cluster/options /cluster/resources /cluster/tasks
+/comm /containers/cache /containers/storage /containers/storage/db.sql /containers/storage/libpod /content /dev /dev/disk/by-id
 /dev/disk/by-id/dm-uuid-mpath /dev/disk/by-label /dev/disk/by-partlabel /dev/disk/by-partuuid /dev/disk/by-uuid /dev/hwrng
 /dev/null /dev/stdin /devices/virtual /dists /dm/name /doing.json /drain /dump /etc /etc/aliases.db /etc/apache2
 /etc/apk/repositories /etc/apk/world /etc/apt /etc/apt/apt.conf.d /etc/apt/keyrings /etc/apt/mirrors /etc/apt/preferences.d
