@@ -68,7 +68,7 @@ export function renderConfigurationPage(): string {
 proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. Start from \`proxroll config suggest\` or a [recommended configuration](recommended.md);
 [household.yaml](../etc/household.yaml) shows the further sections.
 
-\`proxroll config check\` reports errors with line numbers, and tests the connection to your notification receivers; \`proxroll config show\` prints the settings in use. If the file has an error, no command starts (exit code 2).
+\`proxroll config check\` reports errors with line numbers, and tests the connection to your notification receivers; \`proxroll config show\` prints the settings that you changed. If the file has an error, no command starts (exit code 2).
 
 Nothing needs a restart after an edit. A schedule applies once you save the file, and the other settings when a run starts or resumes.
 

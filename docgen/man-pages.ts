@@ -105,7 +105,7 @@ has further details of the keys.
 .B proxroll config check
 checks the file and reports errors with line numbers,
 .B proxroll config show
-prints the settings in use.
+prints the settings that you changed.
 .PP
 Values may be written in several ways: numbers with a unit (${escapeRoff(quantityExamples)}), a single value instead of a
 list, a command with its arguments in one string, a host with user and port (\\fBadmin@192.0.2.6:2222\\fR). An ambiguous value is

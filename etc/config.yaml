@@ -273,9 +273,9 @@
 # (list of texts)
 #allow_removals: []
 
-# When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current
-# run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to
-# you.
+# When to run `dpkg --configure -a` on a machine with an interrupted dpkg. `own`: only if an upgrade by the
+# current run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the
+# repair to you.
 # (one of own, always, never)
 #repair_dpkg: own
 

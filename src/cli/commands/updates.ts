@@ -35,7 +35,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
     .addOption(
       new Option(
         '--accept',
-        'accept the named machine as it is after a bad or doubtful update, and give up the copy from before',
+        'accept the named machine as it is after a bad or doubtful update, and stop holding the copy from before',
       ).conflicts(['cve', 'refresh', 'json']),
     )
     .option('--json', 'print the result as JSON')

@@ -196,7 +196,7 @@ export const keysSchema = z.strictObject({
   repair_dpkg: enumKey(
     ['own', 'always', 'never'],
     'own',
-    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to you.',
+    'When to run `dpkg --configure -a` on a machine with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: no matter who started the interrupted operation. `never`: leave the repair to you.',
   ),
   clean_up: enumKey(
     cleanUpModes,

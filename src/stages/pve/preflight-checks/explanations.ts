@@ -198,7 +198,7 @@ export const pveCheckExplanations: Readonly<
   'kernel-pin': {
     means: 'The node is pinned to a kernel that is older than its newest one, so kernel updates have no effect. The node is still patched.',
     fix: rich`When the newer kernel is safe, run ${cmd`proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh`} on the node, or reset \`GRUB_DEFAULT\` in \`/etc/default/grub\` and run ${cmd`update-grub`}. The next run reboots the node.`,
-    more: 'The age of a pin is that of `/etc/kernel/proxmox-boot-pin`. For a kernel that is chosen in GRUB, it counts from when proxroll first saw the choice.',
+    more: 'A pin that `proxroll rollback` has set ends with the run that installs a later kernel. The age of a pin is that of `/etc/kernel/proxmox-boot-pin`. For a kernel that is chosen in GRUB, it counts from when proxroll first saw the choice.',
   },
   'failed-kernel': {
     means:
