@@ -478,7 +478,7 @@ due: []
 guests:
   110:
     { kind: lxc, name: web, on: pve1, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }], services: [nginx.service], loses-services: [nginx.service] } }
-config: { guests: { patch: { 110: web } } }`,
+config: { guests: { patch: { 110: { name: web, probes: false } } } }`,
     ports: (real) => withRewrittenOutput(real, repeatFirstOutput(/^(systemctl list-units|env TZ=UTC0 systemctl|ss) /)),
   },
   {
