@@ -45,5 +45,5 @@ testDays('office', 5, 12, [
   ['named-guest-deleted', '114', 7, 20],
   ['refuses-migration', '106', 9, 12],
   ['bad-release-without-snapshot', '112', 11, 13],
-  ['bad-release', '121', 11, 20],
+  ['bad-release', '111', 11, 20],
 ]);
