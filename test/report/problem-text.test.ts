@@ -97,6 +97,13 @@ test('lists machines with the same obstacle together, but each damaged one by it
   assert.match(list('unpatched').join(''), /The same goes for b and c\./);
 });
 
+test('lists two sentences of advice without a semicolon between them', () => {
+  const full: MachineProblem = { ...base, kind: 'unpatched', steps: [{ text: 'free up disk space' }] };
+  const problems = addMissingFixes([full], [{ ...base, level: 'overdue', cause: 'skipped' }]);
+  const [text = ''] = formatProblemList(problems, 0, { width: 80, colour: false });
+  assert.equal(text.split('\n').at(-1), '  Free up disk space. Scheduled runs keep trying.');
+});
+
 test('a problem names the missing fix that it explains, and no other', () => {
   const verdict: ExposureVerdict = { ...base, level: 'overdue', cause: 'skipped', sinceMs: at(1, 180) };
   const word = (kind: MachineProblem['kind'], changes: Partial<ExposureVerdict> = {}): string | undefined =>

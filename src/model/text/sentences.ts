@@ -1,5 +1,6 @@
 /** Turns the clauses of causes and advice, which are in lower case, into sentences. */
-import type { AdviceStep } from './advice-steps.ts';
+import { formatAdviceLine, type AdviceStep } from './advice-steps.ts';
+import { joinText, type RichText } from './rich-text.ts';
 
 const programNames = new Set(['apk', 'apt', 'corosync', 'dnf', 'dpkg', 'proxroll', 'ssh', 'systemd', 'vzdump', 'zypper']);
 
@@ -45,4 +46,13 @@ export function toInstructions(steps: readonly AdviceStep[]): readonly AdviceSte
     .map(({ text, command }, index) =>
       command === undefined ? { text: toSentence(text) } : { text: capitalize(punctuate(text)) || (index === 0 ? 'Run' : ''), command },
     );
+}
+
+/** Joins the result of `toInstructions`, in which only a step with a command lacks its full stop. */
+export function formatInstructionLine(steps: readonly AdviceStep[]): RichText {
+  const separators = ['', ...steps.map(({ command }) => (command === undefined ? ' ' : '; '))];
+  return joinText(
+    steps.flatMap((step, index) => [separators[index] ?? '', formatAdviceLine([step])]),
+    '',
+  );
 }

@@ -1,7 +1,7 @@
 /** Lists the open problems in short, for `status` and `updates`. */
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
-import { formatAdviceLine } from '../../model/text/advice-steps.ts';
 import { formatList } from '../../model/text/format.ts';
+import { formatInstructionLine } from '../../model/text/sentences.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
@@ -28,7 +28,7 @@ export function formatProblemList(
     return [
       ...wrapText(title, width).map((line) => colourize(urgency === 'none' ? 'yellow' : 'red', line)),
       ...wrapWithIndent('  ', sentences.join(' '), width),
-      ...(advice.length === 0 ? [] : wrapWithIndent('  ', formatAdviceLine(advice), width)),
+      ...(advice.length === 0 ? [] : wrapWithIndent('  ', formatInstructionLine(advice), width)),
     ].join('\n');
   });
 }

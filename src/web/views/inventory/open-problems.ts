@@ -9,6 +9,7 @@ import { renderNote, type Tone } from '../components.ts';
 import { describeProblem } from '../../../report/status/problem-text.ts';
 import { formatPastTime } from '../../../report/status/past-times.ts';
 import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
+import { formatInstructionLine } from '../../../model/text/sentences.ts';
 
 /** The overview folds further problems away, so that the machines stay on the first screen. */
 const maxListedProblems = 4;
@@ -41,7 +42,7 @@ export function renderProblemCards(problems: readonly MachineProblem[], nowMs: n
 function renderCard(problem: MachineProblem, nowMs: number, isOpen: boolean, more = emptyHtml): SafeHtml {
   const { headline, details, advice } = describeProblem(problem, nowMs);
   return markup`<details class="note problem ${getProblemTone(problem)}"${isOpen ? markup` open` : emptyHtml}><summary>${headline}</summary>
-    <p>${details.join(' ')}</p><p>${renderAdvice(formatAdviceLine(advice))}</p>
+    <p>${details.join(' ')}</p><p>${renderAdvice(formatInstructionLine(advice))}</p>
     <small>${problem.machine}, since ${formatPastTime(problem.sinceMs, nowMs)}</small>${more}</details>`;
 }
 
