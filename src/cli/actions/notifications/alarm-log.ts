@@ -23,7 +23,7 @@ import { withStoreLock } from '../../../engine/locks/store-lock.ts';
 import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
-import { claimExplainedExposures, claimExposureReport } from './exposure-log.ts';
+import { claimExplainedExposures, claimExposureReport, claimOwnExposures } from './exposure-log.ts';
 
 export interface MachineConditions {
   readonly problems: readonly MachineProblem[];
@@ -42,6 +42,8 @@ export interface AlarmLog {
   claimExposures(occasion: ExposureOccasion, clock: Clock): ReturnType<typeof claimExposureReport>;
   /** Returns the machines whose security fixes wait for what these alerts are about, or for a drained node. */
   claimWaitingMachines(topic: readonly Alert[] | 'drain', clock: Clock): Promise<readonly string[]>;
+  /** Notes that the machines of these alerts have just been named, so that their missing fixes need no reminder yet. */
+  noteNewProblems(alerts: readonly Alert[], clock: Clock): Promise<void>;
 }
 
 const alarmsSchema = z.array(z.object({ kind: z.enum(notificationKinds), severity: z.enum(notificationSeverities) }));
@@ -85,6 +87,8 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
       const reported = { alerts: topic === 'drain' ? [] : topic, includesDrain: topic === 'drain' };
       return withLock(clock, async () => claimExplainedExposures(store, { ...(await readConditions()), ...reported }, clock.now()), []);
     },
+    noteNewProblems: (alerts, clock) =>
+      withLock(clock, async () => claimOwnExposures(store, { ...(await readConditions()), alerts }, clock.now()), undefined),
     add: (run, alarm) => add(run, alarm).catch(onError),
     read: (run) => read(run).catch(fallBackTo([])),
     readMachines: readConditions,

@@ -62,11 +62,30 @@ export async function claimExposureReport(
   return { groups, ended, newGuests: uncovered, cluster: inventory?.cluster };
 }
 
+async function markExposures(store: StateStore, named: readonly ExposureVerdict[], nowMs: number): Promise<void> {
+  const before = named.length === 0 ? undefined : await readJsonFile(store, path, fileSchema);
+  if (before !== undefined) await save(store, { ...before, reported: markAsReminded(before.reported, named, nowMs) });
+}
+
+function selectProblems({ problems, alerts }: Pick<OtherProblems, 'problems' | 'alerts'>): readonly MachineProblem[] {
+  return problems.filter(({ machine }) => alerts.some(({ subject }) => subject === machine));
+}
+
 /** Counts a message about these alerts for the exposures that it explains, and returns the machines that it must name for that. */
 export async function claimExplainedExposures(store: StateStore, others: OtherProblems, nowMs: number): Promise<readonly string[]> {
-  const problems = others.problems.filter(({ machine }) => others.alerts.some(({ subject }) => subject === machine));
+  const problems = selectProblems(others);
   const explained = (await readExposureVerdicts(store)).filter((verdict) => isExplained(verdict, { ...others, problems }));
-  const before = explained.length === 0 ? undefined : await readJsonFile(store, path, fileSchema);
-  if (before !== undefined) await save(store, { ...before, reported: markAsReminded(before.reported, explained, nowMs) });
+  await markExposures(store, explained, nowMs);
   return [...new Set(explained.flatMap((verdict) => (isExplainedByProblem(verdict, problems) ? [] : verdict.machine)))];
+}
+
+/** Counts the first message about these alerts for the exposures of their own machines, because it names no others. */
+export async function claimOwnExposures(
+  store: StateStore,
+  others: Pick<OtherProblems, 'problems' | 'alerts'>,
+  nowMs: number,
+): Promise<void> {
+  const problems = selectProblems(others);
+  const explained = (await readExposureVerdicts(store)).filter((verdict) => isExplainedByProblem(verdict, problems));
+  await markExposures(store, explained, nowMs);
 }

@@ -69,10 +69,13 @@ export function createNewsFilter({
   const existing = schedules.length === 0 ? [defaultScheduleName] : schedules;
   let isStartReported = false;
   let isResultReported = false;
-  const compare = async (observation: AlertObservation): Promise<Changes> => {
+  /** @param isSilent - Selects the new alerts that get no message. */
+  const compare = async (observation: AlertObservation, isSilent?: (alert: Alert) => boolean): Promise<Changes> => {
     const covers = (alert: Alert): boolean =>
       observation.covers(alert) || (alert.schedule !== undefined && !existing.includes(alert.schedule));
     const changes = await alarms.claimAlerts({ ...observation, covers }, clock);
+    const named = changes.begun.filter((alert) => isOfMachine(alert) && isSilent?.(alert) !== true);
+    if (named.length > 0) await alarms.noteNewProblems(named, clock);
     // A schedule with a new reason for not starting gets its own message at this very moment.
     const refused = changes.begun.filter(({ source }) => source === 'start').map(({ schedule }) => schedule);
     const due = changes.reminders.filter(({ source, schedule }) => source !== 'start' || !refused.includes(schedule));
@@ -148,7 +151,9 @@ export function createNewsFilter({
     },
     filterResult: async (message, state, delivery) => {
       const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
-      const found = await compare({ current, covers: (alert) => isSettledByRun(alert, state) });
+      const found = await compare({ current, covers: (alert) => isSettledByRun(alert, state) }, (alert) =>
+        followsKnownProblem(alert, state),
+      );
       const changes = { ...found, ended: markLeftOutByRun(found.ended, state) };
       // Its turns have left nothing, so the result of a run that has missed a start would otherwise read like an all-clear.
       const addsProblems = state.hasMissedStart === true && delivery !== 'unfiltered';

@@ -4,6 +4,7 @@ import { SimDisk } from '../../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../../sim/runtime/virtual-clock.ts';
 import { createAlarmLog } from '../../../../src/cli/actions/notifications/alarm-log.ts';
 import { createNewsFilter, type NewsFilter, type NewsFilterOptions } from '../../../../src/cli/actions/notifications/news-filter.ts';
+import { exposurePath } from '../../../../src/engine/inventory/exposure-file.ts';
 import type { MachinePatchOutcome, RunState, StepState } from '../../../../src/engine/journal/run-state.ts';
 import type { NotificationMessage } from '../../../../src/model/notifications/message.ts';
 import type { MachinePlan, Plan, SkipReason } from '../../../../src/model/plan/plan.ts';
@@ -521,6 +522,34 @@ test('a guest that is skipped for an offline node is news only if it is damaged'
   assert.deepEqual(await site.finish(withSkip({ followsOfflineNode: true })), []);
   site.problems = [buildProblem('unpatched'), buildProblem('damage')];
   assert.deepEqual(await site.finish(withSkip({ followsOfflineNode: true })), error);
+});
+
+/** Returns the days on which an overdue fix gets its own message, if a run skips its guest for a new reason on day 4. */
+async function listDaysOfExposureMessages(skip: Partial<SkipReason>): Promise<readonly number[]> {
+  const site = new Site();
+  const alarms = createAlarmLog(site.disk.open(), assert.ifError, () => Promise.resolve(site));
+  const verdicts = [{ machine: wiki, vmid: 110, level: 'overdue', cause: 'skipped', sinceMs: 0, summary: '', steps: [] }];
+  await site.clock.drive(site.disk.open().write(exposurePath, JSON.stringify({ verdicts, excusedUntilMs: {}, timetable: '' })));
+  site.problems = [buildProblem('failure')];
+  await site.finish();
+  const days: number[] = [];
+  for (let day = 0; day < 15; day++) {
+    if (day === 4) {
+      site.problems = [...site.problems, buildProblem('unpatched')];
+      await site.finish(withSkip(skip));
+    }
+    if ((await site.clock.drive(alarms.claimExposures('refresh', site.clock)))?.groups.length === 1) days.push(day);
+    await site.clock.pass(dayMs);
+  }
+  return days;
+}
+
+test('the first message about a problem postpones the reminder of the fix that it explains', async () => {
+  assert.deepEqual(await listDaysOfExposureMessages({}), [13]);
+});
+
+test('a new problem without a message postpones no reminder', async () => {
+  assert.deepEqual(await listDaysOfExposureMessages({ followsOfflineNode: true }), [9]);
 });
 
 test('the result of a run that has missed a start lists the problems that this leaves', async () => {
