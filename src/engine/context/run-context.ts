@@ -1,7 +1,7 @@
 /** The run context gives step handlers access to the runtime, the journal and the cluster state. */
 import { redactRunEvent } from '../../model/run/redact-event.ts';
 import type { HostShell } from '../../clients/core/command.ts';
-import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 import { withPeakMemoryUsage } from '../../model/guests/guest.ts';
 import type { Step } from '../../model/plan/step.ts';
 import { mapQueryResult } from '../../model/query-result.ts';
@@ -40,6 +40,8 @@ export interface RunContext extends ControlRequestReader {
    */
   readonly getClusterStateAgeMs: () => number;
   readonly refreshClusterState: () => Promise<ClusterState>;
+  /** Returns the node's boot ID in the last cluster state that had one, because a node that fails to answer has not rebooted for that. */
+  readonly getLastBootId: (node: string) => string;
   /**
    * Starts reading the cluster state in the background while the end of a step is written to the journal. The result is discarded if the
    * run starts another action before using it.
@@ -79,7 +81,12 @@ export function createRunContext(
   // The initial state may already be old, because taking the lock can take a while.
   let discoveredAtMs = clock.elapsed() - measureAge(timekeeper.readTimeline(), initialState.takenAtMs).ms;
   let prefetched: { readonly beganMs: number; readonly discovery: Promise<ClusterState> } | undefined;
-  hosts.updateNodes(initialState);
+  const bootIds = new Map<string, string>();
+  const noteNodes = (cluster: ClusterState): void => {
+    hosts.updateNodes(cluster);
+    for (const { name, host } of cluster.nodes) if (host.answered && host.facts.bootId.known) bootIds.set(name, host.facts.bootId.value);
+  };
+  noteNodes(initialState);
   return {
     get runtime() {
       return limitRuntime(runtime, journal.state.nodeLimits);
@@ -108,9 +115,10 @@ export function createRunContext(
       const next = withPlannedChoices(await discovery);
       current = { ...next, guests: mapQueryResult(next.guests, (guests) => withPeakMemoryUsage(guests, current.guests)) };
       discoveredAtMs = beganMs;
-      hosts.updateNodes(current);
+      noteNodes(current);
       return current;
     },
+    getLastBootId: (node) => bootIds.get(node) ?? getNodeBootId(current, node),
     prefetchClusterState: () => {
       const discovery = timekeeper.observeCluster(discover);
       // The caller of `refreshClusterState` receives any error, so it must not count as unhandled here.

@@ -4,7 +4,7 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 import { Timekeeper } from '../../engine/journal/timekeeper.ts';
 import type { RunContext } from '../../engine/context/run-context.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
-import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { getNodeBootId, type ClusterState } from '../../model/cluster/cluster-state.ts';
 
 export function createEndedRunContext(runtime: Runtime, cluster: ClusterState, state: RunState): RunContext {
   const hosts = new HostRegistry(cluster.ownNode);
@@ -22,6 +22,7 @@ export function createEndedRunContext(runtime: Runtime, cluster: ClusterState, s
     getClusterState: () => cluster,
     getClusterStateAgeMs: () => 0,
     refreshClusterState: () => Promise.resolve(cluster),
+    getLastBootId: (node) => getNodeBootId(cluster, node),
     prefetchClusterState: () => undefined,
   };
 }

@@ -1,7 +1,6 @@
 /** Patches one node: reads its state again, drains it, upgrades it, and reboots it if the upgrade requires that. */
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { mayBeMissingQuorumVotes, waitForNodeChecksToPass } from '../steps/wait-for-checks.ts';
@@ -77,7 +76,7 @@ async function drainAndUpgrade(node: string, wave: PlannedStepGroup, context: Ru
   const ensureStillDrained = async () => {
     // The node is only drained again if it has not rebooted in the meantime. The upgrade step detects and reports an unexpected reboot
     // itself.
-    if ((await runQuery(getHostShell(context, node), bootIdQuery)) === getNodeBootId(context.getClusterState(), node)) await drainAgain();
+    if ((await runQuery(getHostShell(context, node), bootIdQuery)) === context.getLastBootId(node)) await drainAgain();
   };
   for (const step of wave.steps) {
     const begins = step.kind === 'upgrade' && context.state().steps.get(step.id)?.status === 'waiting';

@@ -1,4 +1,3 @@
-import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import type { Step } from '../../../model/plan/step.ts';
 import { type RunContext, getHostShell } from '../../../engine/context/run-context.ts';
 import type { NodeStepHandlers } from '../../../engine/context/step-handler.ts';
@@ -51,7 +50,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   upgrade: withLrmDeadlockRecovery({
     readPartialResult: ({ node, set }, _remembered, context) => readPartialAptUpgrade(node, set, context),
     ...createAptUpgradeHandler(
-      (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
+      (node, context) => Promise.resolve(context.getLastBootId(node)),
       (context) => context.prefetchClusterState(),
     ),
     recheck: repeatNodeChecksUnlessRebooted,
@@ -73,7 +72,7 @@ export const pveStepHandlers: NodeStepHandlers = {
 /** The checks read the cluster state again, which would hide a reboot from the upgrade step. */
 async function repeatNodeChecksUnlessRebooted(step: Step, context: RunContext): Promise<void> {
   const bootId = await runQuery(getHostShell(context, step.node), bootIdQuery);
-  if (bootId === getNodeBootId(context.getClusterState(), step.node)) await repeatNodeChecks(step, context);
+  if (bootId === context.getLastBootId(step.node)) await repeatNodeChecks(step, context);
 }
 
 /**
