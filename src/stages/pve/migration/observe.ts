@@ -77,7 +77,12 @@ function createReaders(round: Round): FactReaders {
     locatedCluster: (_node, cluster, running) => withCurrentStorageServers(cluster, running, context),
     location: async (vmid) => (await runQuery(local, guestLocationsQuery)).find((entry) => entry.vmid === vmid)?.node,
     status: (guest) => readStatus(guest, round),
-    uptimeS: (guest) => readGuestUptimeS(on(guest.node), guest),
+    uptimeS: async (guest) => {
+      const uptimeS = await readGuestUptimeS(on(guest.node), guest);
+      // With its earlier status, a guest that has just stopped would look as if it had been started again.
+      if (uptimeS === undefined) round.facts.delete(getFactKey('status', guest));
+      return uptimeS;
+    },
     ignoresShutdown: async ({ title }) => {
       const isStopping = await tryQuery(on(title), isShuttingDownQuery);
       return isStopping.known && !isStopping.value;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { GuestStatusOnNode } from '../../../../src/clients/proxmox/guests/qm-pct.ts';
 import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
@@ -14,6 +15,7 @@ import { EngineHarness } from '../../../engine/harness.ts';
 const vm = { vmid: 102, kind: 'qemu', node: 'pve2', title: 'vm 102 (db)' } as const;
 const broken = { kind: 'exits', exitCode: 1, stdout: '', stderr: 'it failed' } as const;
 const prints = (stdout: string) => ({ kind: 'exits', exitCode: 0, stdout, stderr: '' }) as const;
+const isStopped = (now: GuestStatusOnNode): boolean => now.kind === 'here' && now.status.kind === 'stopped';
 
 function read<T>(
   harness: EngineHarness,
@@ -200,6 +202,14 @@ test('reads no uptime for a stopped guest, zero in its first second, and nothing
   assert.equal(await ask('pve2'), 0);
   await assert.rejects(ask('pve3'), { name: 'UnreadableStateError', message: 'vm 102 is migrating to another node' });
   await assert.rejects(ask('pve3', 'lxc'), { message: 'ct 102 is migrating to another node' });
+});
+
+test('reads the status again once a later query has found the guest stopped', async () => {
+  const harness = await EngineHarness.fromScenario('');
+  const round = beginRound(createSession(harness.context));
+  assert.equal(await read(harness, (observed) => isStopped(observed.status(vm)), round), false);
+  harness.world.guests.halt(harness.world.guests.all.find(({ vmid }) => vmid === 102) ?? assert.fail(), 'operator');
+  assert.deepEqual(await read(harness, (observed) => [observed.uptimeS(vm), isStopped(observed.status(vm))], round), [undefined, true]);
 });
 
 for (const [log, why, isTransient] of [
