@@ -318,7 +318,10 @@ function findUnpatchedMachine(
     if (machine === undefined && isDeleted(name, facts)) continue;
     if (machine === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
-    const due = machine.due.filter((update) => !mayWaitForKernel(update, machine, history));
+    const suspects = done.left.map(String).find((line) => line.startsWith(`${name}: failed on other machines: `)) ?? '';
+    const due = machine.due.filter(
+      (update) => !mayWaitForKernel(update, machine, history) && !suspects.includes(` ${update.name} ${update.to}`),
+    );
     const isNode = world.findNode(name) !== undefined;
     const upgrade = isNode
       ? readNodeSettings(name, history, atMs).upgrade
