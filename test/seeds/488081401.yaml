@@ -304,4 +304,5 @@ chance:
   starts-over: true
   accepts-plans: true
 expect:
-  run: finished
+  run: abandoned
+  guests: { 100: { running: true } }
