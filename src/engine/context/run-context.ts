@@ -40,7 +40,7 @@ export interface RunContext extends ControlRequestReader {
    */
   readonly getClusterStateAgeMs: () => number;
   readonly refreshClusterState: () => Promise<ClusterState>;
-  /** Returns the node's boot ID in the last cluster state that had one, because a node that fails to answer has not rebooted for that. */
+  /** Returns the last boot ID that this process has seen for the node, so that an unanswered query does not look like a reboot. */
   readonly getLastBootId: (node: string) => string;
   /**
    * Starts reading the cluster state in the background while the end of a step is written to the journal. The result is discarded if the

@@ -281,7 +281,7 @@ export function getNodeOrThrow(cluster: ClusterState, name: string): NodeFacts {
   return node;
 }
 
-/** Returns the node's boot id, or `unknown`. The result is meant for logging and must not be used for decisions. */
+/** Returns the node's boot id, or `unknown`. In a comparison, a node that has not answered therefore looks as if it had rebooted. */
 export function getNodeBootId(cluster: ClusterState, name: string): string {
   const { host } = getNodeOrThrow(cluster, name);
   return host.answered && host.facts.bootId.known ? host.facts.bootId.value : 'unknown';
