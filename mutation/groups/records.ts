@@ -5,8 +5,8 @@ export const recordsGroup: AreaGroup = {
   name: 'records',
   requiredPercent: 90,
   sources: [
-    'src/model/records/held-copies.ts',
-    'src/model/records/timed-copies.ts',
+    'src/model/copies/held-copies.ts',
+    'src/model/copies/decide-copies.ts',
     'src/model/records/ignored-shutdown.ts',
     'src/engine/records/match-cluster.ts',
     'src/engine/start-and-resume/begin-journal.ts',

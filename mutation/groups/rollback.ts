@@ -18,7 +18,7 @@ export const rollbackGroup: AreaGroup = {
     'src/stages/os-patching/rollback/rollback-facts.ts',
     'src/stages/os-patching/rollback/ha-steps.ts',
     'src/stages/os-patching/rollback/rollback-readiness.ts',
-    'src/stages/os-patching/retention/copy-tracker.ts',
+    'src/stages/os-patching/copies/copy-tracker.ts',
   ],
   extraTests: {
     'stages/os-patching/rollback/rollback-readiness': ['test/stages/os-patching/rollback/file-server-outage.test.ts'],

@@ -12,18 +12,18 @@ import { isPoolRunningShort, wouldSnapshotPinGuest } from '../gates/storage/kept
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../model/query-result.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
-import { listExpiredCopies, listKeptSnapshots, listTimedCopies } from '../model/records/timed-copies.ts';
+import { listExpiredCopies, listKeptSnapshots, listTimedCopies } from '../model/copies/decide-copies.ts';
 import type { RunEventPayload } from '../model/run/event.ts';
 import { listGuestDiskStorages } from '../model/storage/mounts.ts';
 import { mib } from '../model/text/format.ts';
-import { CopyTracker } from '../stages/os-patching/retention/copy-tracker.ts';
+import { CopyTracker } from '../stages/os-patching/copies/copy-tracker.ts';
 import {
   copyExpiryLock,
   expireCopiesOfGuest,
   listGuestsInTurn,
   mayDeleteCopiesOf,
   type ShortageCache,
-} from '../stages/os-patching/retention/expire-copies.ts';
+} from '../stages/os-patching/copies/expire-copies.ts';
 import { findGuest } from '../stages/os-patching/storage/read-pools.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import { readGuestAndHaState } from '../stages/pve/discovery/guests/observe-guests.ts';

@@ -10,7 +10,7 @@ import {
   releaseSnapshotsOnPools,
   releaseSnapshotsBeforeMigration,
   releaseSnapshotsBeforePlanning,
-} from './os-patching/retention/expire-copies.ts';
+} from './os-patching/copies/expire-copies.ts';
 
 export const patchRunStages: Stages = {
   nodes: {

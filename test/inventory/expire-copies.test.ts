@@ -1,11 +1,11 @@
-/** `test/stages/os-patching/retention/kept-snapshots.test.ts` has the whole runs. */
+/** `test/stages/os-patching/copies/kept-snapshots.test.ts` has the whole runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readMachineRecords } from '../../src/engine/records/record-store.ts';
 import { expireCopiesBetweenRuns, expireCopiesIfDue } from '../../src/inventory/expire-copies.ts';
 import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
-import { ExpirySite, planTurns, type SiteGuest } from '../stages/os-patching/retention/expiry-site.ts';
+import { ExpirySite, planTurns, type SiteGuest } from '../stages/os-patching/copies/expiry-site.ts';
 
 const isIdle = (): Promise<boolean> => Promise.resolve(false);
 

@@ -1,6 +1,6 @@
 /** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
 import { isRemainingBackup, type CopyRetention } from '../../model/records/guest-copy.ts';
-import { listKeptSnapshots } from '../../model/records/timed-copies.ts';
+import { listKeptSnapshots } from '../../model/copies/decide-copies.ts';
 import { formatBackupRemoval } from '../../stages/os-patching/clients/vzdump.ts';
 import type { CliActions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';

@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isMachineStep } from '../../model/plan/step.ts';
 import { isSameCopy, isSavedState, type CopyCheck, type GuestCopy } from '../../model/records/guest-copy.ts';
-import { listHeldCopies } from '../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { RunState, StepState } from '../journal/run-state.ts';
 import { findDoubt, listRemainingWorkNotes, unchangedUpdateDetail } from '../turns/remaining-work.ts';

@@ -3,7 +3,7 @@ import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import type { GuestCopy } from '../../model/records/guest-copy.ts';
-import { listHeldCopies } from '../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
 import { queryBackups } from '../../stages/os-patching/backup/plan-backup.ts';

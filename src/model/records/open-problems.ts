@@ -5,7 +5,7 @@ import { formatAdviceLine, toAdviceSteps, type AdviceStep } from '../text/advice
 import { pluralize } from '../text/format.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
 import { describeCopy, isSavedState, type GuestCopy } from './guest-copy.ts';
-import { listHeldCopies } from './held-copies.ts';
+import { listHeldCopies } from '../copies/held-copies.ts';
 import type { Fault, TurnBrief, UnverifiedTurn } from './turn-facts.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatGuestRollbackCommand } from '../run/guest-rollback.ts';

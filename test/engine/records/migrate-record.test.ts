@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { SimDisk } from '../../../sim/runtime/store.ts';
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { readMachineRecords } from '../../../src/engine/records/record-store.ts';
-import { listHeldCopies } from '../../../src/model/records/held-copies.ts';
+import { listHeldCopies } from '../../../src/model/copies/held-copies.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
 const states = JSON.parse(readFileSync(new URL('records-of-0.7.0.json', import.meta.url), 'utf8')) as Record<

@@ -9,7 +9,7 @@ import type { RunEvent } from '../../../src/model/run/event.ts';
 import { buildTurnEvents, currentRun, title, type TurnSpec } from '../../stages/os-patching/backup/backup-turn.ts';
 import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
 import { applyRunToRecord, applyRunToRecords } from '../../../src/engine/records/apply-run.ts';
-import { listHeldCopies } from '../../../src/model/records/held-copies.ts';
+import { listHeldCopies } from '../../../src/model/copies/held-copies.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
 const nowMs = 100;

@@ -14,7 +14,7 @@ import { EngineHarness } from '../../engine/harness.ts';
 import { buildFailedCommand, buildUnverifiedTurn } from '../../model/records/turn-fixtures.ts';
 import { BackupTurn, firstRun, title } from '../../stages/os-patching/backup/backup-turn.ts';
 import { createGuestWithBaseline, type GuestWithBaseline } from './damaged-guest.ts';
-import { addBackup, addSnapshot, storeCopies } from '../../stages/os-patching/retention/recorded-copies.ts';
+import { addBackup, addSnapshot, storeCopies } from '../../stages/os-patching/copies/recorded-copies.ts';
 
 interface Review {
   readonly change?: (guest: GuestWithBaseline) => unknown;

@@ -50,9 +50,9 @@ import {
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { readDependenciesDisruptedByOutage } from '../dependencies/dependencies.ts';
 import { getStepStartMs } from '../guest-tasks/guest-jobs.ts';
-import { createBackupFailure, getPlannedBackup, listGuestBackups } from './backup-facts.ts';
-import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
-import { deleteUnusedBackups, makeRoomForBackup } from './earlier-backups.ts';
+import { createBackupFailure, getPlannedBackup, listGuestBackups } from '../copies/backup-facts.ts';
+import { hasNodeRebootedDuringStep, removeBackupLeftovers, waitForOtherTasks } from '../copies/backup-locks.ts';
+import { deleteUnusedBackups, makeRoomForBackup } from '../copies/earlier-backups.ts';
 import { isBackupSnapshotRefused } from './plan-backup.ts';
 import { readTrackedJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';

@@ -3,7 +3,7 @@ import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
-import { findCopyPileUp } from '../retention/retention-policy.ts';
+import { findCopyPileUp } from '../copies/retention-policy.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { Plan } from '../../../model/plan/plan.ts';

@@ -13,7 +13,7 @@ import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { buildRestoreOptions, mountOptionsQuery } from '../clients/container-mounts.ts';
 import { describeCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
-import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../../model/copies/held-copies.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import type { Cause } from '../../../model/run/cause.ts';

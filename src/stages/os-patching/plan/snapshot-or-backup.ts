@@ -18,9 +18,9 @@ import { findSnapshotSpaceShortage } from '../storage/snapshot-space.ts';
 import { readUpgradeWriteBytes } from '../storage/upgrade-writes.ts';
 import { findEarlierSnapshotShortage } from '../snapshots/snapshot-shortage.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
-import { findCopyPileUp } from '../retention/retention-policy.ts';
+import { findCopyPileUp } from '../copies/retention-policy.ts';
 import { readRollbackLimits, type RollbackLimits } from './rollback-limits.ts';
-import { planSnapshotKeeping } from '../retention/keep-obstacles.ts';
+import { planSnapshotKeeping } from '../copies/keep-obstacles.ts';
 
 export interface Protection extends RollbackLimits {
   readonly snapshot: boolean;

@@ -22,7 +22,7 @@ import { findMachineReservation, toReservedSkip } from '../../../gates/run-contr
 import { cmd, rich, type RichText, joinText } from '../../../model/text/rich-text.ts';
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
-import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../../model/copies/held-copies.ts';
 import { type Cause, formatCause, formatCauseWithoutAdvice } from '../../../model/run/cause.ts';
 import { describeRestore } from '../backup/restore-advice.ts';
 import { type GuestWithStorages, assessRollbackOnStorages } from '../storage/storage-readiness.ts';

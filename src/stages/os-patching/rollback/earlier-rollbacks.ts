@@ -15,7 +15,7 @@ import { formatRollbackCompletion, listRemovedDisks, type TemporaryChange } from
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { buildStoppedChange } from '../../pve/guest-decisions/power.ts';
 import { isSnapshotBeforeUpdate, repairSnapshotArgv } from '../clients/guest-snapshots.ts';
-import { finishGuestJob } from '../retention/own-snapshots.ts';
+import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { listGuestStorages } from '../storage/read-pools.ts';
 import { listMissingChainImages, listMissingDisks, recreateDisks } from '../storage/missing-disks.ts';

@@ -1,6 +1,6 @@
 /**
  * These steps snapshot a guest before its first change and delete the snapshot once the guest is verified. Snapshots from earlier runs are
- * left to `retention/prune-copies.ts`.
+ * left to `copies/prune-copies.ts`.
  */
 import {
   deleteSnapshotArgv,
@@ -29,15 +29,15 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
-import { findCopyPileUp } from '../retention/retention-policy.ts';
+import { findCopyPileUp } from '../copies/retention-policy.ts';
 import { describeCopy } from '../../../model/records/guest-copy.ts';
-import { CopyTracker } from '../retention/copy-tracker.ts';
-import { identifySnapshots } from '../retention/own-snapshots.ts';
+import { CopyTracker } from '../copies/copy-tracker.ts';
+import { identifySnapshots } from '../copies/own-snapshots.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 import { keepSnapshotForTpm } from './tpm-snapshot.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
-import { findSnapshotToKeep, keepSnapshot, probeKeptSnapshot } from '../retention/keep-snapshot.ts';
+import { findSnapshotToKeep, keepSnapshot, probeKeptSnapshot } from '../copies/keep-snapshot.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {

@@ -2,7 +2,7 @@
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
-import type { HostedGuest } from '../retention/own-snapshots.ts';
+import type { HostedGuest } from '../copies/own-snapshots.ts';
 import { formatSnapshotRemovalCommands } from '../snapshot-repair/snapshot-repair.ts';
 import { rich } from '../../../model/text/rich-text.ts';
 

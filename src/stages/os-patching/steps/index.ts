@@ -9,7 +9,7 @@ import { runUpdateCommandHandler } from './update-command.ts';
 import { deleteSnapshotHandler, takeSnapshotHandler } from '../snapshots/snapshot-steps.ts';
 import { rollBackGuestHandler, shutDownForRollbackHandler, startAfterRollbackHandler } from '../rollback/rollback-steps.ts';
 import { backUpGuestHandler } from '../backup/backup-step.ts';
-import { deleteEarlierBackupsHandler } from '../backup/earlier-backups.ts';
+import { deleteEarlierBackupsHandler } from '../copies/earlier-backups.ts';
 import { withPartialUpgradeResult } from './partial-upgrade.ts';
 import { withGuestLock, withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
 import { getRollbackTimeLeftMs } from '../rollback/rollback-facts.ts';
@@ -17,7 +17,7 @@ import { handBackToHaHandler, takeOutOfHaHandler, withHaFailover } from '../roll
 import { freeSpaceHandler } from './apt-cache.ts';
 import { withHaHandBack } from './ha-restart.ts';
 import { withRollbackReadiness } from '../rollback/rollback-readiness.ts';
-import { maxSyncWaitForDeletionMs } from '../retention/own-snapshots.ts';
+import { maxSyncWaitForDeletionMs } from '../copies/own-snapshots.ts';
 import { getTimeLeftMs } from '../../../engine/time-budget/time-left.ts';
 import { mapPackageSteps } from '../../../model/packages/package-manager.ts';
 import { downloadMachinePackagesHandler, cleanUpMachineHandler } from '../package-managers/apt/steps.ts';

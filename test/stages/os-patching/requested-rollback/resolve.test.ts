@@ -9,7 +9,7 @@ import type { GuestRollback } from '../../../../src/model/run/guest-rollback.ts'
 import { resolveGuestRollback } from '../../../../src/stages/os-patching/requested-rollback/resolve.ts';
 import { buildUnverifiedTurn } from '../../../model/records/turn-fixtures.ts';
 import type { GuestTurn } from '../guest-turn.ts';
-import { getNightMs, getRun } from '../retention/recorded-copies.ts';
+import { getNightMs, getRun } from '../copies/recorded-copies.ts';
 import { failCommand, getShop, injectFault } from '../saved-state/stored-guest.ts';
 import { createUpdatedGuest, type UpdatedGuestOptions } from './updated-guest.ts';
 

@@ -8,7 +8,7 @@ import type { MachineRecord } from '../../../../src/model/records/machine-record
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import { buildPackageSet, buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import { handlers, type GuestTurn } from '../guest-turn.ts';
-import { getNightMs, getRun } from '../retention/recorded-copies.ts';
+import { getNightMs, getRun } from '../copies/recorded-copies.ts';
 import { createStoredGuest, type StoredGuestOptions } from '../saved-state/stored-guest.ts';
 
 export const title = 'ct 120 (shop)';

@@ -2,7 +2,7 @@
 import { readMachineRecords } from '../../../../engine/records/record-store.ts';
 import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
-import { listKeptSnapshots } from '../../../../model/records/timed-copies.ts';
+import { listKeptSnapshots } from '../../../../model/copies/decide-copies.ts';
 import type { StateStore } from '../../../../ports/store.ts';
 
 export async function addKeptSnapshots(cluster: ClusterState, store: StateStore, previous?: ClusterState): Promise<ClusterState> {

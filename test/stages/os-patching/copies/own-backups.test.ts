@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import type { SimBackup } from '../../../../sim/cluster/backups.ts';
 import type { CallFault } from '../../../../sim/runtime/call-faults.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
-import type { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
-import { deleteOwnBackup, identifyBackups, protectOwnBackups } from '../../../../src/stages/os-patching/retention/own-backups.ts';
+import type { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
+import { deleteOwnBackup, identifyBackups, protectOwnBackups } from '../../../../src/stages/os-patching/copies/own-backups.ts';
 import { guest } from '../../../builders/cluster.ts';
 import { BackupTurn, currentRun } from '../backup/backup-turn.ts';
 import {

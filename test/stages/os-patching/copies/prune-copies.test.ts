@@ -4,12 +4,12 @@ import { test } from 'node:test';
 import { sendControlRequest } from '../../../../src/engine/requests/control-requests.ts';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
 import type { HealthProblem } from '../../../../src/model/health/health.ts';
-import { pruneCopiesAfterRun, pruneCopies } from '../../../../src/stages/os-patching/retention/prune-copies.ts';
+import { pruneCopiesAfterRun, pruneCopies } from '../../../../src/stages/os-patching/copies/prune-copies.ts';
 import { BackupTurn, buildTurnEvents, hourMs, title, type TurnSpec, currentRun } from '../backup/backup-turn.ts';
 import { readMachineRecords } from '../../../../src/engine/records/record-store.ts';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
-import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
 import { node } from '../../../builders/cluster.ts';
 import { buildMachineStep, buildTestMachinePlan, buildTestPlan } from '../../../builders/plans.ts';
 import {

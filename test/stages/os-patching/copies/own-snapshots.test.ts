@@ -7,8 +7,8 @@ import { guestOperationUnitName } from '../../../../src/clients/linux/systemd/un
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import { startSystemdJob } from '../../../../src/stages/debian/systemd-job.ts';
-import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
-import { deleteOwnSnapshot, identifySnapshots, type HostedGuest } from '../../../../src/stages/os-patching/retention/own-snapshots.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
+import { deleteOwnSnapshot, identifySnapshots, type HostedGuest } from '../../../../src/stages/os-patching/copies/own-snapshots.ts';
 import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
 import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
 import { BackupTurn, currentRun, title } from '../backup/backup-turn.ts';

@@ -11,7 +11,7 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
-import { removeBackupLeftovers } from '../backup/backup-locks.ts';
+import { removeBackupLeftovers } from './backup-locks.ts';
 import { getSavedSnapshotName, guestSnapshotsQuery, takeSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdumpArgv } from '../clients/vzdump.ts';
 import { getStepStartMs, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';

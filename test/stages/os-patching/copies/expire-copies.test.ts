@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { readRecordsBeforeRun } from '../../../../src/engine/records/record-store.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
 import type { RunEventPayload } from '../../../../src/model/run/event.ts';
-import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
 import {
   deleteTimedCopies,
   expireCopiesAfterRun,
@@ -12,7 +12,7 @@ import {
   releaseSnapshotsBeforeMigration,
   releaseSnapshotsBeforePlanning,
   releaseSnapshotsOnPools,
-} from '../../../../src/stages/os-patching/retention/expire-copies.ts';
+} from '../../../../src/stages/os-patching/copies/expire-copies.ts';
 import { findGuest } from '../../../../src/stages/os-patching/storage/read-pools.ts';
 import { copyRun, ExpirySite, getTitle, planTurns } from './expiry-site.ts';
 

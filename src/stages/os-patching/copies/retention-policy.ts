@@ -1,7 +1,7 @@
 /** Decides which of proxroll's own snapshots and backups a guest keeps. */
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { isOwnCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
-import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../../model/copies/held-copies.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 
 const maxCopies = 2;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SystemdJobState } from '../../../../src/stages/debian/systemd-job.ts';
-import { removeBackupLeftovers, waitForOtherTasks } from '../../../../src/stages/os-patching/backup/backup-locks.ts';
-import { BackupTurn } from './backup-turn.ts';
+import { removeBackupLeftovers, waitForOtherTasks } from '../../../../src/stages/os-patching/copies/backup-locks.ts';
+import { BackupTurn } from '../backup/backup-turn.ts';
 
 const wait = ({ step, harness }: BackupTurn) => waitForOtherTasks(step, harness.context);
 const startTask = ({ harness: { world } }: BackupTurn, node: string, type: string, id: string) =>

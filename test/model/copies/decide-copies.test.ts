@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestCopy } from '../../../src/model/records/guest-copy.ts';
-import { listExpiredCopies, listKeptSnapshots, listTimedCopies } from '../../../src/model/records/timed-copies.ts';
-import { buildFailedCommand, buildUnverifiedTurn } from './turn-fixtures.ts';
+import { listExpiredCopies, listKeptSnapshots, listTimedCopies } from '../../../src/model/copies/decide-copies.ts';
+import { buildFailedCommand, buildUnverifiedTurn } from '../records/turn-fixtures.ts';
 
 const dayMs = 86_400_000;
 const title = 'ct 120 (media)';

@@ -7,7 +7,7 @@ import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 import { findSnapshotKeeping } from '../../../model/plan/protection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { isSameCopy, type CopyRetention, type GuestCopy } from '../../../model/records/guest-copy.ts';
-import { getKeptUntilMs } from '../../../model/records/timed-copies.ts';
+import { getKeptUntilMs } from '../../../model/copies/decide-copies.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import { CopyTracker } from './copy-tracker.ts';

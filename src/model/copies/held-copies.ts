@@ -1,7 +1,7 @@
 /** Derives which of a guest's copies lead back to before a failure. Nothing may delete these. */
-import { isOwnCopy, type GuestCopy } from './guest-copy.ts';
-import type { MachineRecord } from './machine-record.ts';
-import type { UnverifiedTurn } from './turn-facts.ts';
+import { isOwnCopy, type GuestCopy } from '../records/guest-copy.ts';
+import type { MachineRecord } from '../records/machine-record.ts';
+import type { UnverifiedTurn } from '../records/turn-facts.ts';
 
 /**
  * The copy from before the first damage stays until the guest passes that turn's baseline, and so does the one from before the first doubt.

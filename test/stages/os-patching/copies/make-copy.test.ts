@@ -10,9 +10,9 @@ import {
   startSaveBackup,
   startSaveSnapshot,
   type SaveProgress,
-} from '../../../../src/stages/os-patching/saved-state/save-copy.ts';
+} from '../../../../src/stages/os-patching/copies/make-copy.ts';
 import type { GuestTurn } from '../guest-turn.ts';
-import { createStoredGuest, failCommand, type StoredGuestOptions } from './stored-guest.ts';
+import { createStoredGuest, failCommand, type StoredGuestOptions } from '../saved-state/stored-guest.ts';
 
 const savedName = 'proxroll-20260301-0400-0a84-saved';
 const limitMs = 600_000;

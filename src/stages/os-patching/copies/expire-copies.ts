@@ -16,7 +16,7 @@ import type { HealthProblem } from '../../../model/health/health.ts';
 import { wouldSnapshotPreventMigration } from '../../../model/migration/local-disks.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isSameCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
-import { listTimedCopies } from '../../../model/records/timed-copies.ts';
+import { listTimedCopies } from '../../../model/copies/decide-copies.ts';
 import { isIntervention, readStoredPurpose } from '../../../model/run/purpose.ts';
 import { createSemaphore } from '../../../ports/semaphore.ts';
 import type { StateStore } from '../../../ports/store.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { knownValue } from '../../../../src/model/query-result.ts';
 import type { RunEvent } from '../../../../src/model/run/event.ts';
-import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
 import { config, guest } from '../../../builders/cluster.ts';
 import { BackupTurn, currentRun, title } from '../backup/backup-turn.ts';
 import { addBackup, addSnapshot, getNightMs, getRun, listChecks, storeCopies, undeletable } from './recorded-copies.ts';

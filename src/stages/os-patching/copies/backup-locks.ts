@@ -16,8 +16,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { hasLostRaceForNode } from '../clients/vzdump.ts';
-import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
-import { formatDeleteSnapshotCommand } from '../snapshots/snapshot-steps.ts';
+import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../guest-tasks/guest-jobs.ts';
 import { createBackupFailure } from './backup-facts.ts';
@@ -97,7 +96,7 @@ export async function removeBackupLeftovers(
     return lock === undefined ? 'snapshot' : 'snapshot-of-locked-guest';
   };
   const leaveSnapshot = async (): Promise<undefined> => {
-    const advice = rich`its next backup removes it, or on ${node}: ${formatDeleteSnapshotCommand(guest, temporarySnapshot)}`;
+    const advice = rich`its next backup removes it, or on ${node}: ${formatSnapshotRemovalCommands(guest, temporarySnapshot, { kind: 'none' })}`;
     await context.record({ type: 'warned', subject: step.node, headline: 'its backup has left its temporary snapshot', advice });
     return undefined;
   };

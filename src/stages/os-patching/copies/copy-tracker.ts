@@ -12,9 +12,9 @@ import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../
 import { findDamagingTurn, type MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/health/health.ts';
 import { addCopiesOfRun, findCopyOfTurn } from '../../../engine/records/run-copies.ts';
-import { listHeldCopies } from '../../../model/records/held-copies.ts';
+import { listHeldCopies } from '../../../model/copies/held-copies.ts';
 import type { RichText } from '../../../model/text/rich-text.ts';
-import { listExpiredCopies, listKeptSnapshots } from '../../../model/records/timed-copies.ts';
+import { listExpiredCopies, listKeptSnapshots } from '../../../model/copies/decide-copies.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {

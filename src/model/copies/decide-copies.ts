@@ -1,7 +1,7 @@
 /** Derives when the copies that stay for a fixed time end: the snapshots of verified updates, and what rollbacks have saved. */
-import { isOwnCopy, isSavedState, type GuestCopy } from './guest-copy.ts';
+import { isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.ts';
 import { listHeldCopies } from './held-copies.ts';
-import { listUnpassedTurns, type MachineRecord } from './machine-record.ts';
+import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 
 const maxKeptSnapshots = 2;
 const maxCopiesOfGuest = 4;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findCopyPileUp, listSurplusCopies } from '../../../../src/stages/os-patching/retention/retention-policy.ts';
+import { findCopyPileUp, listSurplusCopies } from '../../../../src/stages/os-patching/copies/retention-policy.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import { buildUnverifiedTurn } from '../../../model/records/turn-fixtures.ts';
 

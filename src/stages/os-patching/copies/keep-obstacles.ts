@@ -5,7 +5,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SnapshotKeeping } from '../../../model/plan/step.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
-import { listCopiesHeldForDamage } from '../../../model/records/timed-copies.ts';
+import { listCopiesHeldForDamage } from '../../../model/copies/decide-copies.ts';
 import { mib } from '../../../model/text/format.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { readThinPools } from '../storage/snapshot-space.ts';

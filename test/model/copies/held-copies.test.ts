@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GuestCopy } from '../../../src/model/records/guest-copy.ts';
-import { listHeldCopies } from '../../../src/model/records/held-copies.ts';
-import { buildFailedCommand as failure, buildUnverifiedTurn as turn } from './turn-fixtures.ts';
+import { listHeldCopies } from '../../../src/model/copies/held-copies.ts';
+import { buildFailedCommand as failure, buildUnverifiedTurn as turn } from '../records/turn-fixtures.ts';
 import { listOpenProblems } from '../../../src/model/records/open-problems.ts';
 
 const copies = ['a', 'b', 'c', 'theirs'].map((name): GuestCopy => ({

@@ -5,9 +5,9 @@ import {
   deleteEarlierBackupsHandler,
   deleteUnusedBackups,
   makeRoomForBackup,
-} from '../../../../src/stages/os-patching/backup/earlier-backups.ts';
+} from '../../../../src/stages/os-patching/copies/earlier-backups.ts';
 import { node } from '../../../builders/cluster.ts';
-import { BackupTurn, buildStep, buildTurnEvents, currentRun, firstRun, hourMs, type TurnSpec } from './backup-turn.ts';
+import { BackupTurn, buildStep, buildTurnEvents, currentRun, firstRun, hourMs, type TurnSpec } from '../backup/backup-turn.ts';
 import {
   addBackup,
   addSnapshot,
@@ -18,7 +18,7 @@ import {
   storeCopies,
   type HeldCopy,
   undeletable,
-} from '../retention/recorded-copies.ts';
+} from './recorded-copies.ts';
 
 const step = buildStep('drop-backup');
 const done = ['look', 'vzdump', 'upgrade', 'restart', 'prove'];

@@ -6,9 +6,9 @@ import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { valueOrDefault } from '../../../../src/model/query-result.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
 import type { MachineRecord } from '../../../../src/model/records/machine-record.ts';
-import { listGuestBackups } from '../../../../src/stages/os-patching/backup/backup-facts.ts';
-import { CopyTracker } from '../../../../src/stages/os-patching/retention/copy-tracker.ts';
-import type { ListedBackups } from '../../../../src/stages/os-patching/retention/own-backups.ts';
+import { listGuestBackups } from '../../../../src/stages/os-patching/copies/backup-facts.ts';
+import { CopyTracker } from '../../../../src/stages/os-patching/copies/copy-tracker.ts';
+import type { ListedBackups } from '../../../../src/stages/os-patching/copies/own-backups.ts';
 import { title, type BackupTurn } from '../backup/backup-turn.ts';
 import { buildUnverifiedTurn } from '../../../model/records/turn-fixtures.ts';
 
