@@ -16,6 +16,8 @@ import { isCompleteSave } from '../../model/plan/rollback-save.ts';
 
 export interface GuestRollbackOptions {
   readonly snapshot?: string;
+  /** It is false with `--no-save`. */
+  readonly save?: boolean;
   readonly accept?: readonly string[];
   readonly reason?: string;
   readonly dryRun?: true;
@@ -23,24 +25,35 @@ export interface GuestRollbackOptions {
   readonly json?: true;
 }
 
+export function parseGuestRollbackRequest(
+  guest: string,
+  { snapshot, save }: { readonly snapshot?: string | undefined; readonly save?: boolean | undefined },
+): GuestRollbackRequest {
+  return { guest, ...omitUndefined({ snapshot }), ...(save === false ? { skipsSave: true } : {}) };
+}
+
 export async function rollBackGuest(
   session: CliSession,
   actions: CliActions,
   guest: string,
-  { snapshot, accept, reason, dryRun, yes, json }: GuestRollbackOptions,
+  { accept, reason, dryRun, yes, json, ...selection }: GuestRollbackOptions,
 ): Promise<void> {
-  const planned = await prepareGuestRollback(session, actions, { guest, ...omitUndefined({ snapshot }) }, json === true);
+  const planned = await prepareGuestRollback(session, actions, parseGuestRollbackRequest(guest, selection), json === true);
   if ((await presentSingleNodePlan(session, actions, planned, { accept, dryRun, json })) === 'ended') return;
   const { rollback, plan } = planned;
-  const isFinal = plan.machines?.some(({ steps }) => steps.some(({ save }) => save !== undefined && !isCompleteSave(save))) === true;
+  const saves = (plan.machines ?? []).flatMap(({ steps }) => steps.flatMap(({ save }) => save ?? []));
+  const isFinal = !saves.every(isCompleteSave);
+  if (!yes && saves.some(({ kind }) => kind === 'backup'))
+    session.printNotice('If you need nothing from its present state, --no-save spares the time of that backup.');
   const loss = `${isFinal ? 'permanently lose' : 'set aside its'} changes since ${formatZonedDateTime(rollback.snapshotAtMs)}`;
   if (!yes && !(await session.confirm(`Roll back ${rollback.title}, and ${loss}?`))) {
     session.printNotice('Nothing was started.');
     return;
   }
   // Even with --yes, the service must not go on without a save that the plan has announced.
+  const { snapshot, skipsSave } = rollback;
   const digest = computePlanDigest(plan);
-  await startGuestRollback(session, actions, { vmid: rollback.guest.vmid, snapshot: rollback.snapshot, digest, reason }, json === true);
+  await startGuestRollback(session, actions, { vmid: rollback.guest.vmid, snapshot, skipsSave, digest, reason }, json === true);
   session.exit = await showRunProgressUntilEnd(session, actions, session.environment.err, json === true);
 }
 
@@ -61,6 +74,7 @@ export async function prepareGuestRollback(
 interface ConfirmedRollback {
   readonly vmid: number;
   readonly snapshot: string;
+  readonly skipsSave?: true | undefined;
   readonly digest?: string | undefined;
   readonly reason?: string | undefined;
 }
@@ -69,9 +83,13 @@ interface ConfirmedRollback {
 export async function startGuestRollback(
   session: CliSession,
   actions: CliActions,
-  { vmid, snapshot, digest, reason }: ConfirmedRollback,
+  { vmid, snapshot, skipsSave, digest, reason }: ConfirmedRollback,
   json = false,
 ): Promise<void> {
   refuseIfBlocked(session, await findBlockingRun(actions, undefined, 'guest-rollback'), json);
-  await actions.startService({ nodes: [], guestRollback: { guest: `${vmid}`, snapshot }, ...omitUndefined({ plan: digest, reason }) });
+  await actions.startService({
+    nodes: [],
+    guestRollback: { guest: `${vmid}`, snapshot, ...omitUndefined({ skipsSave }) },
+    ...omitUndefined({ plan: digest, reason }),
+  });
 }

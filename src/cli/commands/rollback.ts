@@ -16,7 +16,7 @@ import { findBlockingRun, refuseIfBlocked } from '../unfinished-run.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
-import { type GuestRollbackOptions, rollBackGuest } from './rollback-guest.ts';
+import { type GuestRollbackOptions, parseGuestRollbackRequest, rollBackGuest } from './rollback-guest.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
 
 interface RollbackOptions extends GuestRollbackOptions {
@@ -28,6 +28,7 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
     .command('rollback <machine>')
     .description("take back a guest's last update, or a node's kernel or package")
     .option('--snapshot <name>', "for a guest: an older one of proxroll's snapshots")
+    .option('--no-save', 'for a guest: discard its present state without saving it first')
     .option('--package <name>', 'for a node: the bad package, which returns to its version from before the last run, or the bad kernel');
   addReasonOption(addAcceptOption(command))
     .option('--dry-run', 'show the plan without changing anything')
@@ -37,7 +38,7 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
 }
 
 async function rollBack(session: CliSession, node: string, options: RollbackOptions): Promise<void> {
-  const { package: name, snapshot, accept, reason, dryRun, yes, json } = options;
+  const { package: name, snapshot, save, accept, reason, dryRun, yes, json } = options;
   if (snapshot !== undefined && !/^[a-z][\w-]{1,39}$/i.test(snapshot))
     throw new CommandRefusedError(
       `${toSingleLine(snapshot, 100)} is not the name of a snapshot`,
@@ -51,7 +52,8 @@ async function rollBack(session: CliSession, node: string, options: RollbackOpti
       'give one name, without a version or pattern',
     );
   const request = { node, ...omitUndefined({ package: name }) };
-  const confirmedCommand = cmd`${snapshot === undefined ? formatRollbackCommand(request) : formatGuestRollbackCommand({ guest: node, snapshot })} --yes`;
+  const hasGuestOptions = snapshot !== undefined || save === false;
+  const confirmedCommand = cmd`${hasGuestOptions ? formatGuestRollbackCommand(parseGuestRollbackRequest(node, options)) : formatRollbackCommand(request)} --yes`;
   if (!yes && !dryRun && (json || !session.environment.interactive))
     throw new CommandRefusedError(
       `not started: ${json ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
@@ -62,8 +64,12 @@ async function rollBack(session: CliSession, node: string, options: RollbackOpti
   const actions = await session.connect();
   // A node goes before a guest of the same name, which its VMID still selects.
   const isNode = !/^\d+$/.test(node) && (await actions.isNodeName(node));
-  if (isNode && snapshot !== undefined)
-    throw new CommandRefusedError(`${node} is a node, and has no snapshots`, '', 'leave out --snapshot');
+  if (isNode && hasGuestOptions)
+    throw new CommandRefusedError(
+      `${node} is a node, and has no snapshots`,
+      '',
+      `leave out ${snapshot === undefined ? '--no-save' : '--snapshot'}`,
+    );
   if (!isNode && name !== undefined)
     throw new CommandRefusedError(
       `there is no node ${toSingleLine(node, 100)}, and a guest can only go back as a whole`,

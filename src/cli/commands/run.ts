@@ -33,6 +33,7 @@ import { decodeServiceTarget } from '../../engine/service-options/run-request.ts
 import { formatProxrollCommand } from '../../engine/approval/saved-plans.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { fallbackPolicyLine } from '../../model/guest-policies/evacuation-method.ts';
+import { parseGuestRollbackRequest } from './rollback-guest.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
@@ -49,6 +50,7 @@ interface RunOptions extends NodeAndStageFilterOptions {
   readonly replace?: string;
   readonly rollbackGuest?: string;
   readonly snapshot?: string;
+  readonly save?: boolean;
   readonly killedBy?: string;
   readonly json?: true;
 }
@@ -78,6 +80,7 @@ export function addRunCommand(program: Command, session: CliSession): void {
         .implies({ service: true }),
     )
     .addOption(new Option('--snapshot <name>', 'with --rollback-guest: the snapshot to return to').hideHelp())
+    .addOption(new Option('--no-save', 'with --rollback-guest: do not save the present state').hideHelp())
     .addOption(
       new Option('--killed-by <signal>', 'with --service: only record that the service was killed').hideHelp().implies({ service: true }),
     )
@@ -90,6 +93,8 @@ export function addRunCommand(program: Command, session: CliSession): void {
         );
       if ((options.rollbackGuest === undefined) !== (options.snapshot === undefined))
         throw new CommandRefusedError('proxroll run cannot select a snapshot', '', rich`to return to one: ${cmd`proxroll rollback GUEST`}`);
+      if (options.rollbackGuest === undefined && options.save === false)
+        throw new CommandRefusedError('proxroll run has no option --no-save', '', rich`it belongs to: ${cmd`proxroll rollback GUEST`}`);
       session.setRunScope(options, options.service ? targets.map(decodeServiceTarget) : targets);
       if (options.service) {
         session.inService = true;
@@ -110,8 +115,9 @@ function toTrigger({
   replace,
   rollbackGuest: guest,
   snapshot,
+  save,
 }: RunOptions): OperatorTrigger {
-  const guestRollback = guest === undefined ? undefined : { guest, ...omitUndefined({ snapshot }) };
+  const guestRollback = guest === undefined ? undefined : parseGuestRollbackRequest(guest, { snapshot, save });
   const rollback = node === undefined ? undefined : { node, ...omitUndefined({ package: name, replaces: replace }) };
   return { kind: 'operator', ...omitUndefined({ plan, ignoreWindows: now, accept, drain, rollback, guestRollback }) };
 }

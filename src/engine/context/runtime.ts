@@ -30,7 +30,7 @@ import type { NodeLimit } from '../../model/run/node-limit.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import type { RunConfig } from '../../config/run-config.ts';
 import type { RichText } from '../../model/text/rich-text.ts';
-import type { GuestRollback } from '../../model/run/guest-rollback.ts';
+import type { GuestRollback, GuestRollbackRequest } from '../../model/run/guest-rollback.ts';
 
 /** Bundles the I/O interfaces (ports), the configuration and the stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
@@ -128,7 +128,7 @@ export interface MachinePatchStage {
     runtime: Runtime,
     cluster: ClusterState,
     guest: GuestFacts,
-    snapshot: string | undefined,
+    options: Omit<GuestRollbackRequest, 'guest'>,
   ) => Promise<GuestRollback | Finding>;
   /** Returns the titles of the machines configured for this stage without contacting them, or `undefined` if they cannot be determined. */
   listConfiguredMachines?(config: RunConfig, cluster: ClusterState): readonly string[] | undefined;

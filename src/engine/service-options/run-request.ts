@@ -51,6 +51,7 @@ export function buildRunCliArguments(request: RunRequest): readonly string[] {
     ...(rollback?.replaces === undefined ? [] : ['--replace', rollback.replaces]),
     ...(request.guestRollback === undefined ? [] : ['--rollback-guest', request.guestRollback.guest]),
     ...(request.guestRollback?.snapshot === undefined ? [] : ['--snapshot', request.guestRollback.snapshot]),
+    ...(request.guestRollback?.skipsSave === true ? ['--no-save'] : []),
     ...(plan === undefined ? [] : ['--plan', plan]),
   ];
 }

@@ -42,7 +42,7 @@ export async function previewGuestRollback(
 async function resolveRequest(
   runtime: Runtime,
   cluster: ClusterState,
-  { guest: word, snapshot }: GuestRollbackRequest,
+  { guest: word, ...options }: GuestRollbackRequest,
 ): Promise<GuestRollback | Finding> {
   const shown = toSingleLine(word, 100);
   if (!cluster.guests.known) return createRollbackFinding(shown, 'the guests cannot be listed', cluster.guests.why, cmd`proxroll check`);
@@ -60,5 +60,5 @@ async function resolveRequest(
     return createRollbackFinding(shown, `several guests are named ${shown}`, '', `give one of these VMIDs: ${vmids.join(', ')}`);
   const resolve = runtime.stages.later.find((stage) => stage.resolveRollback !== undefined)?.resolveRollback;
   assert(resolve !== undefined, 'no stage can roll a guest back');
-  return resolve(runtime, cluster, guest, snapshot);
+  return resolve(runtime, cluster, guest, options);
 }

@@ -1,15 +1,27 @@
-/** Decides how an automatic rollback saves what it discards, and whether it may go on without that. */
+/** Decides how a rollback saves what it discards, and whether it may go on without that. */
+import type { Config } from '../../config/schema.ts';
 import type { RollbackSave } from '../../model/plan/rollback-save.ts';
 import { formatDuration, formatShortList, mib } from '../../model/text/format.ts';
 
 /** The guest is stopped while it is saved, and nobody has agreed to a longer outage. */
 export const maxAutomaticSaveMs = 10 * 60_000;
 
+/** A person is told the duration beforehand, so their save may take as long as any other backup. */
+export function getRequestedSaveLimitMs({ deadlines }: Pick<Config, 'deadlines'>): number {
+  return deadlines.drain * 60_000;
+}
+
 /** This speed is optimistic, so a backup is refused only if it cannot finish in time. A slower backup is stopped at the limit. */
 const backupBytesPerS = 200 * mib;
 
 export function estimateBackupS(dataBytes: number): number {
   return Math.ceil(dataBytes / backupBytesPerS);
+}
+
+/** Returns why the save must not begin, if it would only keep the guest stopped until its limit. */
+export function findSaveOverrun(save: RollbackSave, limitMs: number): string | undefined {
+  if (save.kind !== 'backup' || (save.usuallyS ?? 0) * 1000 <= limitMs) return undefined;
+  return `its backup would take more than ${formatDuration(limitMs)}`;
 }
 
 /** The folder types hold qcow2 files. Source: `volume_rollback_is_possible` of each plugin in pve-storage. */
@@ -31,10 +43,8 @@ export type SaveDecision =
 
 /** @param databases - Is `waived` if the guest's own entry asks for the rollback. It is still saved if it can be. */
 export function decideAutomaticSave(possible: RollbackSave, databases: DatabaseActivity | 'waived'): SaveDecision {
-  const isTooSlow = possible.kind === 'backup' && (possible.usuallyS ?? 0) * 1000 > maxAutomaticSaveMs;
-  const save: RollbackSave = isTooSlow
-    ? { kind: 'none', why: `its backup would take more than ${formatDuration(maxAutomaticSaveMs)}` }
-    : possible;
+  const overrun = findSaveOverrun(possible, maxAutomaticSaveMs);
+  const save: RollbackSave = overrun === undefined ? possible : { kind: 'none', why: overrun };
   if (databases === 'waived' || databases.kind !== 'written') return { allowed: true, save, isRequired: false };
   const gap = findSaveGap(save);
   return gap === undefined

@@ -1,5 +1,5 @@
 /** How a guest's present state is saved before a rollback discards it. */
-import { formatShortList } from '../text/format.ts';
+import { formatDuration, formatShortList } from '../text/format.ts';
 
 export type RollbackSave =
   | { readonly kind: 'snapshot' }
@@ -8,18 +8,27 @@ export type RollbackSave =
       readonly storage: string;
       /** What the rollback resets and the backup lacks, such as `mp0 (no backup=1)`. */
       readonly leftOut: readonly string[];
-      /** It is missing if the amount of the guest's data is unknown. */
+      /** The least time that it takes. It is missing if the amount of the guest's data is unknown. */
       readonly usuallyS?: number;
     }
-  | { readonly kind: 'none'; readonly why: string };
+  | { readonly kind: 'none'; readonly why: string; readonly isDeclined?: true };
+
+export const declinedSave: RollbackSave = { kind: 'none', why: 'you have chosen --no-save', isDeclined: true };
 
 export function isCompleteSave(save: RollbackSave): boolean {
   return save.kind === 'snapshot' || (save.kind === 'backup' && save.leftOut.length === 0);
 }
 
 export function describeRollbackSave(save: RollbackSave): string {
-  if (save.kind === 'none') return `its present state cannot be saved, because ${save.why}`;
+  if (save.kind === 'none') return `its present state ${save.isDeclined === true ? 'is not' : 'cannot be'} saved, because ${save.why}`;
   if (save.kind === 'snapshot') return 'its present state is saved in a second snapshot first, which stays for a week';
   const lacks = save.leftOut.length === 0 ? '' : `, but that backup lacks ${formatShortList(save.leftOut)}`;
   return `its present state is backed up to ${save.storage} while it is stopped, and stays there for a week${lacks}`;
+}
+
+/** A second snapshot takes seconds, so only a backup has a duration worth saying. */
+export function describeSaveDuration(save: RollbackSave, limitMs: number): readonly string[] {
+  if (save.kind !== 'backup') return [];
+  const least = save.usuallyS === undefined ? '' : `takes at least ${formatDuration(save.usuallyS * 1000)} and `;
+  return [`is down for that whole backup, which ${least}is given up after ${formatDuration(limitMs)}`];
 }

@@ -2,8 +2,9 @@
 import type { MachineStageName } from '../plan/machine-steps.ts';
 import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { PackageChange } from '../packages/package-set.ts';
+import { omitUndefined } from '../omit-undefined.ts';
 import { posixQuote } from '../text/posix-quote.ts';
-import { type RichText, cmd } from '../text/rich-text.ts';
+import { type RichText, cmd, rich } from '../text/rich-text.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
 import type { Finding } from './finding.ts';
 
@@ -12,6 +13,8 @@ export interface GuestRollbackRequest {
   readonly guest: string;
   /** Without it, the guest returns to its newest snapshot. The service always gets the one that the person was shown. */
   readonly snapshot?: string;
+  /** Set by `--no-save`: the present state is discarded without a copy. */
+  readonly skipsSave?: true;
 }
 
 /** What a request means. It is decided once, before the run begins. */
@@ -25,18 +28,26 @@ export interface GuestRollback {
   readonly runs: readonly string[];
   /** What those runs have upgraded, with the `update` command as one of the updates. */
   readonly updates: readonly PackageChange[];
+  readonly skipsSave?: true;
 }
 
-export function formatGuestRollbackArguments({ guest, snapshot }: GuestRollbackRequest): `rollback ${string}` {
-  return `rollback ${posixQuote(guest)}${snapshot === undefined ? '' : ` --snapshot ${posixQuote(snapshot)}`}`;
+export function formatGuestRollbackArguments({ guest, snapshot, skipsSave }: GuestRollbackRequest): `rollback ${string}` {
+  return `rollback ${posixQuote(guest)}${snapshot === undefined ? '' : ` --snapshot ${posixQuote(snapshot)}`}${skipsSave ? ' --no-save' : ''}`;
 }
 
 export function formatGuestRollbackCommand(request: GuestRollbackRequest): RichText {
   return cmd`proxroll ${formatGuestRollbackArguments(request)}`;
 }
 
-export function toGuestRollbackRequest({ guest, snapshot }: GuestRollback): GuestRollbackRequest {
-  return { guest: `${guest.vmid}`, snapshot };
+export function toGuestRollbackRequest({ guest, snapshot, skipsSave }: GuestRollback): GuestRollbackRequest {
+  return { guest: `${guest.vmid}`, snapshot, ...omitUndefined({ skipsSave }) };
+}
+
+/** @param remedy - What would let the save succeed. It comes first, because the other way loses data. */
+export function adviseOnFailedSave(rollback: GuestRollback, remedy: string): RichText {
+  const request = toGuestRollbackRequest(rollback);
+  const [retry, unsaved] = [formatGuestRollbackCommand(request), formatGuestRollbackCommand({ ...request, skipsSave: true })];
+  return rich`${remedy}, then: ${retry}; to roll back without saving, and lose all changes since ${formatZonedDateTime(rollback.snapshotAtMs)}: ${unsaved}`;
 }
 
 export function formatGuestRollbackTarget({ snapshotAtMs }: GuestRollback): string {

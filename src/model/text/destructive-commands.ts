@@ -4,6 +4,7 @@ const destructiveCommands: readonly string[] = [
   '(?:pct|qm) (?:delsnapshot|destroy|rollback)',
   // A restore replaces an existing guest only with this option.
   '(?:pct restore|qmrestore) .* --force',
+  'proxroll rollback .* --no-save',
   'pvesm (?:free|remove)',
   'pvesh delete',
   'pvecm delnode',

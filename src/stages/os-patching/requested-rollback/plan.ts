@@ -16,9 +16,9 @@ import { listRollbackSteps } from '../rollback/rollback-steps.ts';
 import { updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
-import { planRollbackSave } from '../saved-state/plan-save.ts';
-import { getGuestSettings } from '../../../config/machine-settings.ts';
-import { describeRollbackSave } from '../../../model/plan/rollback-save.ts';
+import { planRequestedSave } from './requested-save.ts';
+import { getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
+import { describeRollbackSave, describeSaveDuration } from '../../../model/plan/rollback-save.ts';
 
 export async function planRequestedRollback(
   rollback: GuestRollback,
@@ -30,7 +30,7 @@ export async function planRequestedRollback(
   const guest = valueOrDefault(cluster.guests, []).find((one) => isSameGuest(getGuestFingerprint(one), rollback.guest));
   if (guest === undefined)
     return { machines: [], skippedMachines: [{ subject: title, why: 'the guest can no longer be found', remedy: cmd`proxroll guests` }] };
-  const save = await planRollbackSave(guest, getGuestSettings(runtime.config, guest), cluster, runtime);
+  const save = await planRequestedSave(rollback, guest, cluster, runtime);
   const buildStep = (name: keyof OsPatchingHandlers, why: string): MachineStep => ({
     ...createMachineStep(stage, title, name, handlers[name], why),
     ...getMachineId({ title, guest }),
@@ -51,7 +51,7 @@ export async function planRequestedRollback(
     ),
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
     describeRollbackSave(save),
-    ...(save.kind === 'backup' ? ['is down for that whole backup, which can take far longer than this plan estimates'] : []),
+    ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',
     ...(updates.length === 0 ? [] : ['later runs will not repeat this update in it']),
   ];

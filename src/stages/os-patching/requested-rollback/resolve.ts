@@ -4,6 +4,7 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { type GuestFacts, formatGuestTitle, getHaServiceId } from '../../../model/guests/guest.ts';
 import {
   type GuestRollback,
+  type GuestRollbackRequest,
   createRollbackFinding,
   formatGuestRollbackCommand,
   toGuestRollbackRequest,
@@ -29,12 +30,14 @@ import { type GuestWithStorages, assessRollbackOnStorages } from '../storage/sto
 import { listNewerSnapshotRemovals } from '../rollback/manual-rollback.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
 import { type GuestCopy, isSavedState } from '../../../model/records/guest-copy.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { findSaveObstacle } from './requested-save.ts';
 
 export async function resolveGuestRollback(
   runtime: Runtime,
   cluster: ClusterState,
   guest: GuestFacts,
-  named: string | undefined,
+  { snapshot: named, skipsSave }: Omit<GuestRollbackRequest, 'guest'>,
 ): Promise<GuestRollback | Finding> {
   const title = formatGuestTitle(guest);
   const obstacle = findGuestObstacle(guest, cluster, runtime);
@@ -69,8 +72,21 @@ export async function resolveGuestRollback(
   }
   const { copy, runs, updates } = choice;
   const stage = turns.find(({ run }) => run === copy.run)?.stage ?? 'guests';
-  const rollback = { title, stage, guest: getGuestFingerprint(guest), snapshot: copy.name, snapshotAtMs: copy.atMs, runs, updates };
-  return (await findStorageObstacle(rollback, { guest, storages: listGuestStorages(guest, cluster, runtime.ports.shell) })) ?? rollback;
+  const rollback = {
+    title,
+    stage,
+    guest: getGuestFingerprint(guest),
+    snapshot: copy.name,
+    snapshotAtMs: copy.atMs,
+    runs,
+    updates,
+    ...omitUndefined({ skipsSave }),
+  };
+  return (
+    (await findStorageObstacle(rollback, { guest, storages: listGuestStorages(guest, cluster, runtime.ports.shell) })) ??
+    (await findSaveObstacle(rollback, guest, cluster, runtime)) ??
+    rollback
+  );
 }
 
 function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }: Runtime): SkipReason | undefined {

@@ -39,6 +39,7 @@ import type { Cause } from '../../../model/run/cause.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
+import { getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
 import { maxRollbackRequestAgeMs } from '../../../gates/rollback/requested-guest-rollback.ts';
 import { maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
 import { findProtectedDataServer } from './own-entry.ts';
@@ -70,8 +71,17 @@ export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number
 /** Returns the time after which the snapshot is too old for an automatic rollback, or a person's request has expired. */
 export function getRollbackTimeLeftMs(step: MachineStep, context: RunContext): number {
   const { guestRollback, beganAtMs } = context.state();
-  if (guestRollback !== undefined) return maxRollbackRequestAgeMs - measureAge(readTimeline(context), beganAtMs).ms;
+  if (guestRollback !== undefined)
+    return maxRollbackRequestAgeMs + getTimeSpentSavingMs(step, context) - measureAge(readTimeline(context), beganAtMs).ms;
   return maxAutoRollbackSnapshotAgeMs - (getSnapshotAgeMs(step, context) ?? 0);
+}
+
+/** A request does not expire during its save, which may take hours. An interruption of the save counts only up to the save's limit. */
+function getTimeSpentSavingMs(step: MachineStep, context: RunContext): number {
+  const saving = context.state().steps.get(getSiblingStepId(step, 'save-state'));
+  if (saving?.status !== 'done') return 0;
+  const spentMs = saving.endedAtMs - (saving.firstAtMs ?? saving.startedAtMs);
+  return Math.min(Math.max(0, spentMs), getRequestedSaveLimitMs(context.runtime.config));
 }
 
 /** The time that is reserved for shutting a guest down before its rollback. */

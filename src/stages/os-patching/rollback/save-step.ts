@@ -15,12 +15,13 @@ import { createPauseOnTimeoutHandler, type MachineStepHandler, type StepProbeRes
 import { UnreadableStateError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
-import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
-import { decideAutomaticSave, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
+import { decideAutomaticSave, getRequestedSaveLimitMs, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
 import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
 import { isMachineStep, type MachineStep } from '../../../model/plan/step.ts';
 import { savedStateLifetimeMs } from '../../../model/records/guest-copy.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
+import { adviseOnFailedSave } from '../../../model/run/guest-rollback.ts';
+import type { PauseError } from '../../../model/run/pause.ts';
 import { guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { defineGuestJobStep, getStepStartMs, isGuestStopped, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
@@ -78,7 +79,7 @@ export function getSaveLockWaitMs(step: MachineStep, context: RunContext): numbe
 }
 
 function getSaveLimitMs({ save }: MachineStep, { runtime }: RunContext): number {
-  return save === undefined ? maxAutomaticSaveMs : minutesToMs(runtime.config.deadlines.drain);
+  return save === undefined ? maxAutomaticSaveMs : getRequestedSaveLimitMs(runtime.config);
 }
 
 export const saveStateHandler = defineGuestJobStep(
@@ -139,7 +140,7 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
     case 'working':
       return progress.result;
     case 'failed':
-      if (save.isRequired) throw createRollbackRefusal(step, `its present state was not saved, because ${progress.why}`, context);
+      if (save.isRequired) throw createSaveFailure(step, progress.why, context);
       return { yes: true, detail: `not saved, because ${progress.why}` };
     case 'saved': {
       const { run, lastAtMs } = context.state();
@@ -151,6 +152,12 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
       return { yes: true, detail: progress.name };
     }
   }
+}
+
+function createSaveFailure(step: MachineStep, why: string, context: RunContext): PauseError {
+  const { guestRollback } = context.state();
+  const advice = guestRollback && adviseOnFailedSave(guestRollback, 'fix the cause, or raise deadlines.drain if the backup was too slow');
+  return createRollbackRefusal(step, `its present state was not saved, because ${why}`, context, advice);
 }
 
 const startedAgain = 'it has been started again, and what it has written since is not saved';

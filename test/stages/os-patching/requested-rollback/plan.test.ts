@@ -106,7 +106,7 @@ test('gives a save in a backup its time, and warns of that outage', async () => 
     steps.map(({ usuallyS }) => usuallyS === 1024),
     [false, false, true, false, false, false],
   );
-  assert.match(plannedWork[4] ?? '', /^is down for that whole backup/);
+  assert.equal(plannedWork[4], 'is down for that whole backup, which takes at least 17 min 4 s and is given up after 2 h');
 });
 
 test('plans nothing for another guest with the same VMID', async () => {

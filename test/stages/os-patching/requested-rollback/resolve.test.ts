@@ -20,7 +20,14 @@ const offerFirst = `to go back to 2026-02-01 04:00 UTC: proxroll rollback 120 --
 async function resolve({ harness }: GuestTurn, named?: string, change: (guest: GuestFacts) => object = () => ({})) {
   await harness.drive(harness.context.refreshClusterState());
   const cluster = harness.context.getClusterState();
-  return harness.drive(resolveGuestRollback(harness.runtime, cluster, { ...getShop(cluster), ...change(getShop(cluster)) }, named));
+  return harness.drive(
+    resolveGuestRollback(
+      harness.runtime,
+      cluster,
+      { ...getShop(cluster), ...change(getShop(cluster)) },
+      named === undefined ? {} : { snapshot: named },
+    ),
+  );
 }
 
 async function choose(...args: Parameters<typeof resolve>): Promise<GuestRollback> {
@@ -237,6 +244,6 @@ test('cannot roll back a guest that a paused run has reserved', async () => {
   await harness.recordChanges({ kind: 'guest-stopped', vmid: 120, guest: 'lxc', title: 'ct 120 (shop)', home: 'pve2' });
   await harness.record({ type: 'run.paused', code: 'window.closed', headline: 'it waits', evidence: '', advice: '' });
   const [runtime, cluster] = [withReservations(harness.runtime, [harness.context.state()]), harness.context.getClusterState()];
-  const result = await harness.drive(resolveGuestRollback(runtime, cluster, getShop(cluster), undefined));
+  const result = await harness.drive(resolveGuestRollback(runtime, cluster, getShop(cluster), {}));
   assert.match('check' in result ? result.evidence : 'it is chosen', /^it waits for /);
 });
