@@ -252,6 +252,24 @@ test('reboots a node that is not part of a cluster, and journals the guests that
   );
 });
 
+for (const [what, isVoteLost, outcome] of [
+  ['reboots if the cluster stays healthy', false, /^requested$/],
+  ['does not reboot if the cluster loses a vote', true, /^(reboot\.unsafe|check\.blocked): .*(vote|quorum)/],
+] as const)
+  test(`${what} while the reboot is announced`, async () => {
+    const harness = await createHarness(`${qdevice}\nguests: { 102: { on: pve2 } }\nconfig: { guests: { policy: { all: leave } } }`);
+    const flushNotifications = (): Promise<void> => {
+      if (isVoteLost) harness.world.corosync.setQdevice(false);
+      return Promise.resolve();
+    };
+    Object.assign(harness.runtime, { flushNotifications });
+    const { memo, run } = await begin(harness);
+    await harness.record({ type: 'step.started', step: step.id, why: '', remembered: memo, isPreparing: true });
+    assert.match(await run(), outcome);
+    assert.equal(harness.context.state().announcedReboot, 'pve2');
+    assert.equal(harness.countCommands(rebootRequest), isVoteLost ? 0 : 1);
+  });
+
 test('does not reboot while a node that was patched before logs new kernel errors', async () => {
   const harness = await createHarness(`nodes: { pve3: { kernel-errors: ['BUG: soft lockup'] } }`);
   const before = { bootId: 'b0', failedUnits: [], activeServices: [], storages: [], kernelErrors: [] };
