@@ -6,7 +6,7 @@ import { tryCommand, run } from './command.ts';
 import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
-export const previousRelease = { version: '0.8.0', commit: 'b5915b3cb1f91b18e9a4ea305fa1b536649e8c9d' };
+export const previousRelease = { version: '0.9.0', commit: '9b79cae8ada2c84002d30ba91e2e53dc83279b40' };
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
