@@ -1,4 +1,4 @@
-/** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
+/** Every proof of the lab. The usage text, the commands and what a release runs are all derived from this table. */
 import { cephProofParts } from './proofs/ceph/parts.ts';
 import { realBootParts } from './proofs/real-boots/parts.ts';
 import type { Suite } from './suite.ts';
@@ -21,151 +21,195 @@ export function getProofTimeoutMinutes({ minutes }: ProofCost): number {
   return Math.max(45, 4 * minutes);
 }
 
-interface Proof {
+interface ProofDescription {
   readonly usage: string;
   readonly summary: string;
-  /** The variants that a release runs. The type requires at least one. */
+  /** The variants that `prove-all` runs. The type requires at least one. */
   readonly variants: readonly [Variant, ...Variant[]];
   /** The values that differ from `defaultCost`. */
   readonly cost?: Partial<ProofCost>;
+  /** The variants that every release runs, because they are cheap and have found faults, test an upgrade, or guard against lost data. */
+  readonly everyRelease?: readonly Variant[];
+  /** The source folders or files that only this proof tries on real software. A release runs all variants if one of them has changed. */
+  readonly guards?: readonly string[];
 }
 
+/** The type requires that a release can run the proof. */
+type Proof = ProofDescription & (Required<Pick<ProofDescription, 'everyRelease'>> | Required<Pick<ProofDescription, 'guards'>>);
+
 const bothSuites: Proof['variants'] = [['trixie'], ['bookworm']];
+const onTrixie: Proof['variants'] = [['trixie']];
 const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(({ name }): Variant => ['trixie', '--only', name]);
 
 export const proofCatalog = {
   ceph: {
     usage: 'DEB [--only NAME,...]',
     summary: `real Ceph with a client that keeps writing: ${cephProofParts.join(', ')}`,
-    variants: [['trixie']],
+    variants: onTrixie,
     // The proof measures write stalls, so it reserves more CPU time than it uses.
     cost: { minutes: 23, cores: 1.5, memoryGib: 3 },
+    guards: ['src/stages/pve/steps/ceph', 'src/stages/pve/clients/ceph'],
   },
   'real-boots': {
     usage: 'DEB [--only NAME,...]',
     summary: `a single node with a real kernel, GRUB and LVM in an emulated machine: ${realBootParts.join(', ')}`,
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 55, cores: 1, memoryGib: 3 },
+    guards: ['src/stages/pve/clients/boot/rollback-pin.ts', 'src/stages/pve/clients/boot/next-boot.ts', 'src/clients/linux/kernel'],
   },
   applications: {
     usage: 'DEB [--only NAME,...] [--at-once N] [--record]',
     summary: "scores the verdicts on sound and breaking updates of Debian's databases, web servers and other services",
     variants: bothSuites,
     cost: { minutes: 30, cores: 1.5, memoryGib: 4 },
+    guards: ['src/stages/os-patching/verdict', 'src/stages/os-patching/restart-need'],
   },
   machines: {
     usage: 'DEB',
     summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',
     variants: [['trixie'], ['trixie', '--nodes', '1']],
     cost: { minutes: 12, memoryGib: 1.5 },
+    guards: ['src/stages/machines'],
   },
   patching: {
     usage: 'DEB',
     summary: 'patches real Debian guests while proxroll is killed repeatedly',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
     cost: { minutes: 10, cores: 0.75, memoryGib: 2 },
+    everyRelease: [['trixie', '--nodes', '1']],
   },
   'release-upgrade': {
     usage: 'DEB',
     summary: 'upgrades three Debian 12 nodes to Debian 13 with the commands that proxroll check --release 9 prints',
     variants: [['bookworm']],
     cost: { minutes: 9, cores: 0.75, memoryGib: 1.5 },
+    guards: ['src/stages/pve/release-upgrade', 'src/stages/pve/clients/release-upgrade'],
   },
   'guest-release': {
     usage: 'DEB',
     summary: 'predicts what Debian 13 breaks in a guest with real applications, and upgrades a plain guest with the printed commands',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 8, cores: 0.75, memoryGib: 2 },
+    guards: ['src/stages/guests/release-upgrade'],
   },
   drain: {
     usage: 'DEB',
     summary: 'drains another node and then the local one, and powers each off and on, and purges the package during a drain',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 8 },
+    everyRelease: onTrixie,
   },
   'bad-updates': {
     usage: 'DEB',
     summary: 'rolls back a kernel and a package, installs their fixes, and holds back a new kernel series until an operator takes it',
     variants: bothSuites,
     cost: { minutes: 5 },
+    everyRelease: onTrixie,
   },
   'approved-versions': {
     usage: 'DEB',
     summary: 'the timer installs exactly the approved versions after the repository has gained newer ones or lost approved ones',
     variants: bothSuites,
     cost: { minutes: 2 },
+    everyRelease: onTrixie,
   },
   routers: {
     usage: 'DEB',
     summary: 'two nodes whose real quorum device is behind a routing guest keep their quorum',
-    variants: [['trixie']],
+    variants: onTrixie,
+    guards: ['src/gates/disruption/routers.ts', 'src/stages/pve/preflight-checks/quorum'],
   },
   nights: {
     usage: 'DEB',
     summary: 'five runs of the timer while one guest has a broken repository, one a failing command and one backups under /mnt',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 8 },
+    everyRelease: onTrixie,
   },
   'slow-services': {
     usage: 'DEB',
     summary: 'services that need three minutes to start, and one that keeps crashing, under real systemd',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 8 },
+    guards: ['src/stages/os-patching/verdict/startup-grace-period.ts', 'src/stages/os-patching/verdict/progress.ts'],
   },
   'update-commands': {
     usage: 'DEB',
     summary: 'update commands that succeed, break a service and hang in real Debian guests',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 3 },
+    guards: ['src/stages/os-patching/steps/update-command.ts', 'src/stages/os-patching/clients/update-job.ts'],
   },
   compose: {
     usage: 'DEB [--only NAME,...]',
     summary: 'the Compose recipe with a real Docker engine and registry: new, unchanged, missing, built, unhealthy and crashing images',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 25, cores: 0.25, memoryGib: 2 },
+    guards: ['share/update/docker-compose'],
   },
   distributions: {
     usage: 'DEB',
     summary: 'the recipes for Arch Linux and openSUSE with the real pacman and zypper, and a guest that has only BusyBox',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 18 },
+    guards: ['share/update/arch', 'share/update/opensuse', 'src/stages/os-patching/clients/any-linux.ts'],
   },
   systems: {
     usage: 'DEB',
     summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf",
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 8, cores: 1, memoryGib: 2 },
+    guards: [
+      'src/stages/os-patching/package-managers/dnf',
+      'src/stages/os-patching/clients/guest-agent.ts',
+      'src/stages/os-patching/steps/guest-agent.ts',
+    ],
   },
-  'patched-guests': { usage: 'DEB', summary: 'three nodes and their guests, patched in one run', variants: bothSuites },
+  'patched-guests': {
+    usage: 'DEB',
+    summary: 'three nodes and their guests, patched in one run',
+    variants: bothSuites,
+    everyRelease: onTrixie,
+  },
   handover: {
     usage: 'DEB [--previous DEB]',
     summary: 'the same run, paused by the previous release and finished by this package',
-    variants: [['trixie']],
+    variants: onTrixie,
+    everyRelease: onTrixie,
   },
   'package-upgrade': {
     usage: 'DEB [--previous DEB]',
     summary: 'replaces the previous release while it has a paused run, an approved plan, a rejection, and the timer and the web page on',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 5 },
+    everyRelease: onTrixie,
   },
   'drained-upgrade': {
     usage: 'DEB [--previous DEB]',
     summary: 'replaces the previous release while a node is drained and powered off',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 3 },
+    everyRelease: onTrixie,
   },
   'problems-upgrade': {
     usage: 'DEB [--previous DEB]',
     summary: 'replaces the previous release while guests have open problems, kept snapshots and backups, and a run is paused',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 12, cores: 0.25 },
+    everyRelease: onTrixie,
   },
-  guests: { usage: 'DEB [--record]', summary: 'the outcome for each kind of guest under each policy', variants: bothSuites },
+  guests: {
+    usage: 'DEB [--record]',
+    summary: 'the outcome for each kind of guest under each policy',
+    variants: bothSuites,
+    everyRelease: onTrixie,
+  },
   'quick-boot': {
     usage: '[--record]',
     summary: "boots working and broken kernels with proxroll's kexec commands in an emulated machine",
     variants: bothSuites,
     cost: { minutes: 5, cores: 1.5, memoryGib: 2 },
+    guards: ['src/stages/pve/clients/boot/kexec.ts'],
   },
   run: {
     usage: 'DEB [--ssh-user USER] [--install git] [--figures FILE]',
@@ -177,74 +221,90 @@ export const proofCatalog = {
       ['trixie', '--nodes', '1'],
       ['bookworm', '--install', 'git'],
     ],
+    everyRelease: [['trixie'], ['bookworm', '--ssh-user', 'proxroll']],
+    guards: ['npm-manifest.mjs', 'npm-prepare.mjs'],
   },
   apt: {
     usage: 'DEB [--only NAME,...] [--record]',
     summary: "the possible outcomes of an upgrade, reproduced with the lab's repository",
     variants: bothSuites,
+    everyRelease: onTrixie,
   },
   trouble: {
     usage: 'DEB [--only NAME,...] [--seed N] [--at-once N]',
     summary: `runs with injected faults: ${faultProofs.map(({ name }) => name).join(', ')}`,
     variants: [firstFaultVariant, ...otherFaultVariants],
+    everyRelease: ['kills', 'killed-service', 'unplug-own', 'full-disk'].map((name): Variant => ['trixie', '--only', name]),
+    guards: ['src/engine/locks', 'src/engine/cancel-and-postpone', 'src/stages/pve/steps/reboot/reboot-guard.ts'],
   },
   page: {
     usage: 'DEB',
     summary: "approves a plan in the browser, then pauses, resumes and watches the run across the local node's reboot",
     variants: [['bookworm']],
+    everyRelease: [['bookworm']],
   },
   loaders: {
     usage: '[--record]',
     summary: 'which boot loaders clear a one-time boot entry before booting it, in an emulated machine',
     variants: bothSuites,
     cost: { minutes: 5, cores: 1 },
+    guards: ['src/stages/pve/clients/boot/boot-once.ts', 'src/stages/pve/clients/boot/trial-pin.ts'],
   },
   storage: {
     usage: '[--only NAME,...] [--record]',
     summary: 'compares the simulator with real LVM-thin and OpenZFS, and runs rollbacks and updates on them, in an emulated machine',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 15, cores: 1, memoryGib: 1.5 },
+    everyRelease: onTrixie,
   },
   updates: {
     usage: 'DEB',
     summary: 'follows CVEs from pending to running, and shows a held, an excluded and an unreachable node',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 3 },
+    everyRelease: onTrixie,
   },
   alertmanager: {
     usage: 'DEB',
     summary: 'a real Alertmanager stays silent about planned reboots, and alerts for a node that stays down',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 5 },
+    guards: ['src/engine/alertmanager', 'src/clients/alertmanager'],
   },
   'soft-reboot': {
     usage: 'DEB',
     summary: 'upgrades only libc6, so the nodes restart userspace and keep their kernels running',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 3 },
+    guards: ['src/stages/pve/clients/boot/soft-reboot.ts'],
   },
   devices: {
     usage: 'DEB',
     summary: 'updates a UniFi site whose switches carry the network links of the hosts',
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
+    everyRelease: [['bookworm', '--nodes', '1']],
+    guards: ['src/stages/unifi'],
   },
   certificates: {
     usage: 'DEB',
     summary: 'certificates signed by a real openssl and served by a real nginx, including a server that fails to reload',
     variants: [['bookworm'], ['trixie', '--nodes', '1']],
     cost: { minutes: 3 },
+    guards: ['src/stages/certificates'],
   },
   exporters: {
     usage: 'DEB',
     summary: "Debian's own exporter on a node and another machine, scraped by a real Prometheus",
     variants: [['trixie'], ['bookworm', '--nodes', '1']],
     cost: { minutes: 3 },
+    guards: ['src/stages/exporters'],
   },
   schedules: {
     usage: 'DEB [--previous DEB]',
     summary: 'two named schedules on the real timer, one due while the other reboots the node, after an upgrade from the previous release',
     variants: [['trixie', '--nodes', '1']],
     cost: { minutes: 3 },
+    guards: ['src/engine/schedules'],
   },
   calendar: {
     usage: 'DEB [--previous DEB]',
@@ -254,24 +314,28 @@ export const proofCatalog = {
       ['bookworm', '--nodes', '1'],
     ],
     cost: { minutes: 3 },
+    everyRelease: [['trixie', '--nodes', '1']],
   },
   outages: {
     usage: 'DEB [--previous DEB]',
     summary: 'an unattended week in which the repository is away twice, and a node stays broken for three nights',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 15, cores: 0.25 },
+    everyRelease: onTrixie,
   },
   hooks: {
     usage: 'DEB',
     summary: "real hooks across the local node's reboot, including ones that hang, flood their output or leave children",
     variants: [['trixie', '--nodes', '1']],
     cost: { minutes: 3 },
+    everyRelease: [['trixie', '--nodes', '1']],
   },
   rehearse: {
     usage: 'DEB',
     summary: 'verifies that proxroll rehearse predicts the run on the booted cluster and changes nothing',
-    variants: [['trixie']],
+    variants: onTrixie,
     cost: { minutes: 7 },
+    guards: ['src/report/rehearsal'],
   },
 } as const satisfies Readonly<Record<string, Proof>>;
 
@@ -289,14 +353,23 @@ export function isProofName(name: string): name is ProofName {
 }
 
 /** @param only The proofs to run; empty means all. */
-export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun[] {
-  return Object.keys(proofCatalog)
-    .filter(isProofName)
-    .filter((proof) => only.length === 0 || only.includes(proof))
-    .flatMap((proof) => proofCatalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
+export function listAllRuns(only: readonly string[] = []): readonly ProofRun[] {
+  return listRuns((proof, { variants }) => (only.length === 0 || only.includes(proof) ? variants : []));
 }
 
-/** Every change runs the same proofs: a whole run over three nodes, and one on Debian 12 for its older Node.js. */
+/** @param changedPaths The source files whose code has changed since the previous release. */
+export function listReleaseRuns(changedPaths: readonly string[]): readonly ProofRun[] {
+  const hasChanged = (guard: string): boolean => changedPaths.some((path) => path === guard || path.startsWith(`${guard}/`));
+  return listRuns((_proof, { variants, everyRelease = [], guards = [] }) => (guards.some(hasChanged) ? variants : everyRelease));
+}
+
+function listRuns(selectVariants: (name: ProofName, proof: Proof) => readonly Variant[]): readonly ProofRun[] {
+  return Object.keys(proofCatalog)
+    .filter(isProofName)
+    .flatMap((proof) => selectVariants(proof, proofCatalog[proof]).map(([suite, ...options]) => toRun(proof, suite, ...options)));
+}
+
+/** The slow tier runs the same proofs for every change: a whole run over three nodes, and one on Debian 12 for its older Node.js. */
 export const changeRuns: readonly ProofRun[] = [toRun('run', 'trixie'), toRun('devices', 'bookworm', '--nodes', '1')];
 
 function toRun(proof: ProofName, suite: Suite, ...options: readonly string[]): ProofRun {

@@ -3,8 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { access, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
+import { proofCatalog, changeRuns, getProofTimeoutMinutes, isProofName, listAllRuns, listReleaseRuns, type ProofRun } from './catalog.ts';
+import { findChangedCode, readSourceChanges } from './changed-code.ts';
 import { recordPass, skipPassedParts } from '../test/runner/checkpoints.ts';
 import { applicationCases } from './proofs/applications/cases.ts';
 import { cephProofParts } from './proofs/ceph/parts.ts';
@@ -12,7 +14,7 @@ import { realBootParts } from './proofs/real-boots/parts.ts';
 import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
 import { readCpuTimeMs, removeAbandonedLabRuns, withLabRun } from './isolation/lab-run.ts';
 import { gitInstallPackages, prepareNpmCache } from './packages/git-source.ts';
-import { buildPreviousReleasePackage } from './previous-release.ts';
+import { buildPreviousReleasePackage, previousRelease } from './previous-release.ts';
 import { prepareBaseFileSystem } from './rootfs.ts';
 import { readMachineCapacity, runProofsWithinCapacity } from './cli/scheduler.ts';
 import { openHostShell } from './cli/shell.ts';
@@ -24,8 +26,10 @@ import type { LabRequest } from './cli/request.ts';
 
 const usage = `usage: node --import tsx lab/index.ts COMMAND
   prove DEB [--seed N]          what a change must pass: whole runs on a cluster and on network devices
+  prove-release DEB [--at-once N]
+                                what a release must pass: the proofs of every release, and those whose source has changed since the last
   prove-all DEB [--only PROOF,...] [--at-once N]
-                                what a release must pass: every proof below, in each variant that lab/catalog.ts lists
+                                every proof below, in each variant that lab/catalog.ts lists
 ${Object.entries(proofCatalog)
   .map(([name, { usage: words, summary }]) => formatUsageLine(`${name} ${words}`, summary))
   .join('\n')}
@@ -85,6 +89,7 @@ async function main(): Promise<number> {
 }
 
 function isValidSelection({ command, only }: LabRequest): boolean {
+  if (command === 'prove-release') return only.length === 0;
   if (command === 'prove-all') return only.every(isProofName);
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
   if (command === 'real-boots') return only.every((name) => realBootParts.some((part) => part === name));
@@ -96,12 +101,8 @@ function isValidSelection({ command, only }: LabRequest): boolean {
 /** Downloads everything that needs the network, runs the command inside the namespaces, and always cleans up afterwards. */
 async function runOutsideNamespaces(request: LabRequest): Promise<number> {
   if (!['selfcheck', 'up', 'loaders', 'quick-boot', 'storage'].includes(request.command)) await access(request.deb);
-  const runs =
-    request.command === 'prove'
-      ? changeRuns
-      : request.command === 'prove-all'
-        ? skipPassedParts(listReleaseRuns(request.only), getCheckpointName)
-        : undefined;
+  const selected = selectRuns(request);
+  const runs = selected === undefined ? undefined : skipPassedParts(selected, getCheckpointName);
   const tools = await prepareTools();
   await Promise.all([...new Set((runs ?? [request]).map(({ suite }) => suite))].map((suite) => prepareBaseFileSystem(suite, tools)));
   if (runs === undefined) await downloadProofDependencies(request, tools);
@@ -111,6 +112,17 @@ async function runOutsideNamespaces(request: LabRequest): Promise<number> {
   if (request.command === 'trouble') return runFaultProofs(request, stop.signal);
   if (runs === undefined) return (await runInNewLab(process.argv.slice(2), stop.signal)).exitCode;
   return runProofs(runs, request, tools, stop.signal);
+}
+
+/** Returns the runs of a command that stands for several proofs. */
+function selectRuns({ command, only }: LabRequest): readonly ProofRun[] | undefined {
+  if (command === 'prove') return changeRuns;
+  if (command === 'prove-all') return listAllRuns(only);
+  if (command !== 'prove-release') return undefined;
+  const runs = listReleaseRuns(findChangedCode(readSourceChanges(fileURLToPath(new URL('..', import.meta.url)), previousRelease.commit)));
+  const leftOut = Object.keys(proofCatalog).filter((name) => runs.every(({ proof }) => proof !== name));
+  console.log(`left out, because the source that they guard is that of ${previousRelease.version}: ${leftOut.join(', ') || 'none'}`);
+  return runs;
 }
 
 /** Downloads what this proof needs in addition to the base file system. */
@@ -226,9 +238,10 @@ function isGitInstallation({ options }: ProofRun): boolean {
   return options.join(' ').includes('--install git');
 }
 
-/** An installation from git tests the last commit, which may differ from the files that the checkpoints belong to. */
+/** An installation from git tests the last commit, so it gets a checkpoint of its own while the files differ from that commit. */
 function getCheckpointName(run: ProofRun): string {
-  const source = isGitInstallation(run) ? [execFileSync('git', ['rev-parse', 'HEAD^{tree}'], { encoding: 'utf8' }).trim()] : [];
+  const git = (...args: readonly string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
+  const source = isGitInstallation(run) && git('status', '--porcelain') !== '' ? [git('rev-parse', 'HEAD^{tree}')] : [];
   return ['lab', run.proof, '--suite', run.suite, ...run.options, ...source].join(' ');
 }
 

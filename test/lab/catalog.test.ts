@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { proofCatalog, changeRuns, listReleaseRuns, type ProofRun } from '../../lab/catalog.ts';
+import { proofCatalog, changeRuns, listAllRuns, listReleaseRuns, type ProofRun } from '../../lab/catalog.ts';
 
 const lab = new URL('../../lab/', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, lab), 'utf8');
 const commandOf = ({ proof, suite, options }: ProofRun) => [proof, suite, ...options].join(' ');
-const releaseCommands = listReleaseRuns().map(commandOf);
+const releaseCommands = listReleaseRuns([]).map(commandOf);
 
 test('registers every proof that a file of the lab exports', () => {
   const registered = `${read('cli/commands.ts')}${read('proofs/trouble/proofs.ts')}`;
@@ -22,9 +22,13 @@ test('registers every proof that a file of the lab exports', () => {
 });
 
 test('a release also runs the emulated machine, fault and handover proofs', () => {
+  const changed = ['kexec', 'boot-once'].map((name) => `src/stages/pve/clients/boot/${name}.ts`);
+  const commands = listReleaseRuns([...changed, 'src/engine/locks/a.ts', 'src/stages/os-patching/package-managers/dnf/a.ts']).map(
+    commandOf,
+  );
   const wanted = ['quick-boot bookworm', 'loaders trixie', 'systems trixie', 'trouble trixie --only people-decide', 'handover trixie'];
   assert.deepEqual(
-    wanted.filter((command) => !releaseCommands.includes(command)),
+    wanted.filter((command) => !commands.includes(command)),
     [],
   );
 });
@@ -37,8 +41,34 @@ test('a release runs every proof that a change runs', () => {
   );
 });
 
+test('every release runs the upgrades from the previous one, and the proof on real storage', () => {
+  const wanted = ['handover', 'package-upgrade', 'drained-upgrade', 'problems-upgrade', 'storage'].map((proof) => `${proof} trixie`);
+  assert.deepEqual(
+    wanted.filter((command) => !releaseCommands.includes(command)),
+    [],
+  );
+});
+
+test('a release adds a proof only if a folder that it guards has changed', () => {
+  const listAdded = (path: string) =>
+    listReleaseRuns([path])
+      .map(commandOf)
+      .filter((command) => !releaseCommands.includes(command));
+  assert.deepEqual(listAdded('src/stages/pve/steps/ceph/ceph-noout.ts'), ['ceph trixie']);
+  assert.deepEqual(listAdded('src/stages/pve/steps/ceph-like.ts'), []);
+});
+
+test('every guarded path exists, and every run of a release is a variant of its proof', () => {
+  const guards = Object.values(proofCatalog).flatMap((proof): readonly string[] => ('guards' in proof ? proof.guards : []));
+  const allCommands = listAllRuns().map(commandOf);
+  assert.deepEqual(
+    [guards.filter((path) => !existsSync(new URL(`../${path}`, lab))), releaseCommands.filter((command) => !allCommands.includes(command))],
+    [[], []],
+  );
+});
+
 test('selects proofs by name, with all their variants', () => {
-  assert.deepEqual(listReleaseRuns(['patched-guests']).map(commandOf), ['patched-guests trixie', 'patched-guests bookworm']);
+  assert.deepEqual(listAllRuns(['patched-guests']).map(commandOf), ['patched-guests trixie', 'patched-guests bookworm']);
 });
 
 test('lab/README.md describes every proof', () => {
