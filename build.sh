@@ -5,18 +5,19 @@
 #   ./build.sh repository   add the package to a signed apt repository; takes the ADDRESS of the web server that will serve it
 #   ./build.sh publish      make a GitHub release with the built package and its checksum; takes the TAG, and needs gh
 #   ./build.sh demo         watch a complete rolling run on the built-in simulated cluster
-#   ./build.sh test quick   types, lint, the fast tests and all golden logs, in a few minutes; more test files or folders may follow
-#   ./build.sh test         types, lint, unit and simulated tests, package, lab: what a change must pass
-#   ./build.sh test all     the same with more seeds and fault points, checks of the test tools, and every lab proof: what a release must pass; it continues where it stopped
+#   ./build.sh test         lint, types, all golden logs and the fast test files: run it for each change
+#   ./build.sh test slow    the other test files, saved seeds, old journals, the package and the lab: run it before a merge
+#   ./build.sh test all     both, with more seeds, fault points and lab proofs: run it for a release; it continues where it stopped
+#   ./build.sh test failed  what did not pass in the last of these
 #   ./build.sh explore      try fresh seeds and fault points, and save each failure as a scenario; a COUNT may follow
-#   ./build.sh lab          only the lab: booted hosts with real apt, ssh, systemd and reboots (needs root)
+#   ./build.sh lab          every lab proof: booted hosts with real apt, ssh, systemd and reboots (needs root)
 #
 # As root, missing programs are installed. Otherwise they are listed, and the script exits with 2.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")"
 export LC_ALL=C.UTF-8
-# Only `test all` skips what has passed before.
-unset PROXROLL_TESTED_TREE
+# These tell test/runner/checkpoint what has passed before, so they must not come from an outer run.
+unset PROXROLL_TESTED_CODE PROXROLL_PASSED_PARTS
 
 logs=build/logs
 version=$(sed -n '1s/^[^(]*(\([^)]*\)).*/\1/p' debian/changelog)
@@ -199,15 +200,16 @@ unit_tests() {
 # A release's seed comes from its version, so that a failure stays until it is fixed. It leaves room for 1,000 seeds per release.
 release_seed() { awk -F '[^0-9]+' '{ printf "%d", 1e9 + $1 * 1e7 + $2 * 1e5 + $3 * 1e3 }' <<<"$version"; }
 
-# Says so and succeeds if the part $1 has passed in an earlier sitting of `test all`.
+# Says so and succeeds if the part $1 has passed before.
 skip_passed() { test/runner/checkpoint has "$1" && print_line "skipped, passed before: $1"; }
 
 # Runs the part $1, whose command follows, unless it has passed before.
 run_part() { skip_passed "$1" || { "${@:2}" && test/runner/checkpoint record "$1"; }; }
 
-# The lab installs the package, so its check counts only as long as the file is the same.
-package_part_name() { printf 'package %s' "$([[ ! -f $deb ]] || sha256sum "$deb" | cut -c 1-12)"; }
-test_package() { skip_passed "$(package_part_name)" || { check_package "$1" && test/runner/checkpoint record "$(package_part_name)"; }; }
+# The lab must install the present code, so the package is built even if its checks have passed.
+test_package() {
+  if skip_passed package; then test/runner/checkpoint has lab || package; else run_part package check_package "$1"; fi
+}
 
 run_tool() { node --import ./test/plain.mjs "test/tools/$1.ts" "${@:2}"; }
 
@@ -341,9 +343,9 @@ print_failed_tests() {
   find "$logs" -name lab.log -exec sed -nE 's/^  FAILED  /  failed: /p' {} + | cut -b -810
 }
 
-# Sets `tests_timeout`, for which $1 is the default, and starts to report progress.
+# Sets `tests_timeout`, for which $2 is the default, and starts to report the progress of the tier $1.
 begin_testing() {
-  tests_timeout=${PROXROLL_TEST_TIMEOUT:-$1}
+  tests_timeout=${PROXROLL_TEST_TIMEOUT:-$2}
   if [[ ! $tests_timeout =~ ^[1-9][0-9]{0,6}$ ]]; then
     print_line "PROXROLL_TEST_TIMEOUT must be a number of seconds, not $tests_timeout" >&2
     exit 2
@@ -353,6 +355,10 @@ begin_testing() {
   exec 9>"$logs/lock"
   flock --nonblock 9 || { print_line 'waiting for another run of the tests in this folder' && flock 9; }
   rm -f "$logs"/*.{log,result}
+  PROXROLL_PASSED_PARTS=$(realpath "$logs/passed")
+  export PROXROLL_PASSED_PARTS
+  $is_repeat || : >"$PROXROLL_PASSED_PARTS"
+  print_line "$1" >"$logs/tier"
   print_line "the output of each phase is in $logs"
   start_in_background progress report_progress
 }
@@ -362,32 +368,55 @@ begin_checkpoints() {
     print_line 'this is no git checkout, so an interrupted run cannot be continued'
     return
   fi
-  PROXROLL_TESTED_TREE=$(test/runner/checkpoint begin)
-  export PROXROLL_TESTED_TREE
-  print_line 'each part that passes is recorded in build/passed, and skipped until a file changes; the totals count only this sitting'
+  PROXROLL_TESTED_CODE=$(test/runner/checkpoint begin)
+  export PROXROLL_TESTED_CODE
+  print_line 'each part that passes is recorded in build/passed, and skipped until its code changes; the totals count only this sitting'
 }
 
-# The arguments are test files or folders that run in addition.
 test_quick() {
-  begin_testing 1800
-  start_phase lint check_style
-  start_phase types check_types
-  start_phase tests unit_tests 1/6 "$tests_timeout" --quick "$@"
+  begin_testing quick 2400
+  start_phase lint run_part lint check_style
+  start_phase types run_part types check_types
+  start_phase tests run_part tests unit_tests 1/6 "$tests_timeout" --quick
   wait_for_phase lint
   wait_for_phase types
   wait_for_phase tests
   end_testing
 }
 
-test_everything() {
-  local seed=1 part=1/6 proofs=prove default_timeout=4800
-  if [[ $1 == all ]]; then seed=$(release_seed) part=1/1 proofs=prove-all default_timeout=21600; fi
-  begin_testing "$default_timeout"
-  [[ $1 != all ]] || begin_checkpoints
-  start_phase lint run_part lint check_style
+test_slow() {
+  local seed=1
+  begin_testing slow 3600
   # The test files take longest and need no package, so they start first.
-  start_phase tests unit_tests "$part" "$tests_timeout"
-  phase package test_package "$1"
+  start_phase tests run_part tests unit_tests 1/6 "$tests_timeout" --slow
+  phase package test_package slow
+  start_lab prove
+  wait_for_phase tests
+  wait_for_lab
+  end_testing
+}
+
+test_all() {
+  local seed
+  seed=$(release_seed)
+  begin_testing all 21600
+  $is_repeat || begin_checkpoints
+  start_phase lint run_part lint check_style
+  start_phase tests unit_tests 1/1 "$tests_timeout"
+  phase package test_package all
+  start_lab prove-release
+  phase types run_part types check_types
+  phase year test_year
+  phase seeds test_seeds
+  phase sweep test_sweep
+  wait_for_phase tests
+  wait_for_phase lint
+  wait_for_lab
+  end_testing
+}
+
+# Starts the lab's command $1 in the background, because its hosts are mostly idle.
+start_lab() {
   if ((EUID != 0)); then
     if [[ ${CI:-} == true ]]; then
       skip_phase lab 'it boots hosts and needs root; under CI=true that is a failure'
@@ -398,24 +427,41 @@ test_everything() {
   elif [[ " ${failed_phases[*]} " == *' package '* ]]; then
     skip_phase lab 'there is no package to install'
   else
-    # The lab can run in the background, because its hosts are mostly idle.
-    start_phase lab lab "$proofs"
+    start_phase lab run_part lab lab "$1"
   fi
-  phase types run_part types check_types
-  if [[ $1 == all ]]; then
-    phase year test_year
-    phase seeds test_seeds
-    phase sweep test_sweep
+}
+
+wait_for_lab() {
+  [[ -n ${background_pids[lab]:-} ]] || return 0
+  # On a busy machine, the phase may not have opened its log yet.
+  touch "$logs/lab.log"
+  tail -n +1 -f --pid="${background_pids[lab]}" "$logs/lab.log"
+  wait_for_phase lab
+}
+
+# `test failed` runs the last tier again, and skips whatever has passed in it.
+is_repeat=false
+
+# Installs what the tier $1 needs, and runs it.
+run_tier() {
+  if [[ $1 == quick ]]; then
+    require_programs "${quick_programs[@]}"
+  elif ((EUID == 0)); then
+    require_programs "${test_programs[@]}" "${lab_programs[@]}"
+  else
+    require_programs "${test_programs[@]}"
   fi
-  wait_for_phase tests
-  wait_for_phase lint
-  if [[ -n ${background_pids[lab]:-} ]]; then
-    # On a busy machine, the phase may not have opened its log yet.
-    touch "$logs/lab.log"
-    tail -n +1 -f --pid="${background_pids[lab]}" "$logs/lab.log"
-    wait_for_phase lab
+  install_dependencies
+  "test_$1"
+}
+
+repeat_failed() {
+  if [[ ! -s $logs/tier ]]; then
+    print_line 'no tests have run in this folder yet; start with: ./build.sh test' >&2
+    exit 2
   fi
-  end_testing
+  is_repeat=true
+  run_tier "$(<"$logs/tier")"
 }
 
 # Prints the result of each phase and the totals, and fails if a phase did.
@@ -437,9 +483,13 @@ end_testing() {
   if grep -q timeout "$logs/tests.result"; then
     print_line "the tests ended by their timeout of $(format_duration "$tests_timeout"), after $(count_test_lines ✔) had passed; the totals are incomplete"
   fi
-  [[ -z ${PROXROLL_TESTED_TREE:-} || ${#failed_phases[@]} -gt 0 ]] || print_line 'every phase marked ok has passed completely for this tree; in this sitting:'
+  [[ -z ${PROXROLL_TESTED_CODE:-} || ${#failed_phases[@]} -gt 0 ]] || print_line 'every phase marked ok has passed completely for this code; in this sitting:'
+  ! $is_repeat || print_line 'only what had not passed was repeated:'
   print_line "$passed passed, $failed failed"
-  ((${#failed_phases[@]} == 0))
+  ((${#failed_phases[@]} > 0)) || return 0
+  print_line 'to repeat only what has failed:'
+  print_line '    ./build.sh test failed'
+  return 1
 }
 
 usage() { sed -n '2,/^set /s/^# \{0,1\}//p' build.sh; }
@@ -473,16 +523,12 @@ case ${1:-package} in
     exec node dist/proxroll.mjs demo "$@"
     ;;
   test)
-    if [[ ${2:-} == quick ]]; then
-      require_programs "${quick_programs[@]}"
-      install_dependencies
-      test_quick "${@:3}"
-    else
-      [[ ${*:2} == '' || ${*:2} == all ]] || exit_with_usage
-      if ((EUID == 0)); then require_programs "${test_programs[@]}" "${lab_programs[@]}"; else require_programs "${test_programs[@]}"; fi
-      install_dependencies
-      test_everything "${2:-}"
-    fi
+    case ${*:2} in
+      '') run_tier quick ;;
+      slow | all) run_tier "$2" ;;
+      failed) repeat_failed ;;
+      *) exit_with_usage ;;
+    esac
     ;;
   explore)
     require_programs "${node_programs[@]}"

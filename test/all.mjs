@@ -7,34 +7,44 @@ import './plain.mjs';
 // TypeScript can be imported only after plain.mjs has run.
 const { readTestFiles, root, warnOfStaleDurations } = await import('./runner/durations.ts');
 const { runTestGroups } = await import('./runner/processes.ts');
-const { balanceGroups, countShortGroups, isInQuickTier, isWithinPath, releaseOnlyPaths } = await import('./runner/selection.ts');
+const { balanceGroups, countShortGroups, isInQuickTier, isWithinPath, mayReadManual, releaseOnlyPaths } =
+  await import('./runner/selection.ts');
 const { runsAllTestCases } = await import('./runner/test-sampling.ts');
 const { parseToolArgs, runIfEntryPoint, ToolUsageError } = await import('./tools/tool-cli.ts');
 
-const usage = `usage: npm test -- [--quick] [PATH...]
-  --quick   the fast files and the golden logs
-  PATH      the files in this folder, or this file; with --quick, they run in addition
+const usage = `usage: npm test -- [--quick] [--slow] [PATH...]
+  --quick   the files of ./build.sh test
+  --slow    the files of ./build.sh test slow
+  PATH      the files in this folder, or this file
 `;
 
 await runIfEntryPoint(import.meta.url, runTests);
 
 async function runTests(args) {
-  const files = selectFiles(args);
-  // In `./build.sh test`, one more process uses the time in which the others wait for real programs. In `test all`, other phases do.
-  const processes = availableParallelism() + (args.length === 0 && !runsAllTestCases ? 1 : 0);
-  // Each group loads and optimizes proxroll again, so the tiers that cannot be continued have as few as possible.
-  const groupCount = runsAllTestCases ? countShortGroups(files, processes) : processes;
-  const hasPassed = await runTestGroups(balanceGroups(files, groupCount), processes);
-  if (args.length === 0) warnOfStaleDurations();
+  const options = { quick: { type: 'boolean' }, slow: { type: 'boolean' } };
+  const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
+  const files = selectFiles(values, positionals);
+  // In the slow tier, one more process uses the time in which the others wait for real programs. In `test all`, other phases do.
+  const processes = availableParallelism() + (values.slow ? 1 : 0);
+  const hasPassed = await runTestGroups(groupFiles(files, processes), processes);
+  if (positionals.length === 0) warnOfStaleDurations();
   return hasPassed ? 0 : 1;
 }
 
-function selectFiles(args) {
-  const { values, positionals } = parseToolArgs(args, { options: { quick: { type: 'boolean' } }, allowPositionals: true }, usage);
+function selectFiles({ quick, slow }, paths) {
   const files = readTestFiles();
-  if (!values.quick && positionals.length === 0) return files.filter(({ path }) => runsAllTestCases || !releaseOnlyPaths.includes(path));
-  const filters = positionals.map((path) => relative(root, resolve(root, path)));
-  const unmatched = positionals.filter((_path, at) => !files.some((file) => isWithinPath(file, filters[at])));
+  if (!quick && !slow && paths.length === 0) return files.filter(({ path }) => runsAllTestCases || !releaseOnlyPaths.includes(path));
+  const filters = paths.map((path) => relative(root, resolve(root, path)));
+  const unmatched = paths.filter((_path, at) => !files.some((file) => isWithinPath(file, filters[at])));
   if (unmatched.length > 0) throw new ToolUsageError(`there is no test file at ${unmatched.join(', ')}\n${usage}`);
-  return files.filter((file) => (values.quick && isInQuickTier(file)) || filters.some((filter) => isWithinPath(file, filter)));
+  const isInTier = (file) => (isInQuickTier(file) ? quick : slow && !releaseOnlyPaths.includes(file.path));
+  return files.filter((file) => isInTier(file) || filters.some((filter) => isWithinPath(file, filter)));
+}
+
+/** Each group loads and optimizes proxroll again, so only the tier that can be continued has more groups than processes. */
+function groupFiles(files, processes) {
+  const toGroups = (kind, members, count) => balanceGroups(members, count).map((paths) => ({ kind, paths }));
+  if (!runsAllTestCases) return toGroups('test', files, processes);
+  const [ofManual, others] = [files.filter(mayReadManual), files.filter((file) => !mayReadManual(file))];
+  return [...toGroups('test', others, countShortGroups(others, processes)), ...toGroups('manual', ofManual, processes)];
 }

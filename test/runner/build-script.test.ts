@@ -11,7 +11,7 @@ const buildScript = fileURLToPath(new URL('../../build.sh', import.meta.url));
 
 const driver = `source "$1"
 logs=$2/logs progress_seconds=0.1
-for name in check_style check_package check_types lab; do eval "$name() { true; }"; done
+for name in check_style check_package check_types lab begin_checkpoints run_tool; do eval "$name() { true; }"; done
 exec > >(tee "$OUT") 2>&1 3>&1
 export BUILD_PID=$$
 "\${@:3}"`;
@@ -20,11 +20,7 @@ export BUILD_PID=$$
  * @param testRunner The shell script that stands in for `node test/all.mjs`.
  * @param tier The function of `build.sh` to call, with its arguments.
  */
-function runBuildTests(
-  testRunner: string,
-  timeout = '60',
-  tier = ['test_everything', ''],
-): { readonly status: number | null; readonly out: string } {
+function runBuildTests(testRunner: string, timeout = '60', tier = ['test_slow']): { readonly status: number | null; readonly out: string } {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-build-'));
   try {
     writeFileSync(join(folder, 'node'), `#!/bin/sh\n${testRunner}\n`, { mode: 0o755 });
@@ -46,7 +42,7 @@ test('shows the running phases, the number of tests so far, and the end of each 
   const { status, out } = runBuildTests(
     'printf "✔ a\\n  ✔ b\\n✔ end of test/a.test.ts\\n"; until grep -q "2 passed" "$OUT"; do sleep 0.1; done; printf "ℹ pass 2\\nℹ fail 0\\n"',
   );
-  assert.match(out, /^ {2}\dm\d\ds running: .*tests \(2 passed, 0 failed so far\)(, types)?$/m);
+  assert.match(out, /^ {2}\dm\d\ds running: .*tests \(2 passed, 0 failed so far\)$/m);
   assert.match(out, /^package ok after \dm\d\ds$/m);
   assert.match(out, /\n2 passed, 0 failed\n$/);
   assert.doesNotMatch(out, /timeout/);
@@ -57,7 +53,10 @@ test('says that the tests ended by their timeout, and how to allow more time', (
   const { status, out } = runBuildTests('echo "✔ a"; exec sleep 40', '2');
   assert.match(out, /set PROXROLL_TEST_TIMEOUT/);
   assert.match(out, /^ {2}tests +[\d.]+ s {2}FAILED: ended by its timeout$/m);
-  assert.match(out, /\nthe tests ended by their timeout of 0m02s, after 1 had passed; the totals are incomplete\n0 passed, 1 failed\n$/);
+  assert.match(
+    out,
+    /\nthe tests ended by their timeout of 0m02s, after 1 had passed; the totals are incomplete\n0 passed, 1 failed\nto repeat/,
+  );
   assert.equal(status, 1);
 });
 
@@ -85,25 +84,32 @@ test('refuses a timeout that is not a number of seconds', () => {
 
 test('the quick tier runs only lint, types and the selected tests, and ends with the totals', () => {
   const testRunner = 'echo "arguments: $*" >&3; printf "ℹ pass 2\\nℹ fail 0\\n"';
-  const { status, out } = runBuildTests(testRunner, '60', ['test_quick', 'test/web']);
-  assert.match(out, /^arguments: test\/all\.mjs --quick test\/web$/m);
+  const { status, out } = runBuildTests(testRunner, '60', ['test_quick']);
+  assert.match(out, /^arguments: test\/all\.mjs --quick$/m);
   assert.match(out, /\n\n {2}lint +[\d.]+ s {2}ok\n {2}types +[\d.]+ s {2}ok\n {2}tests +[\d.]+ s {2}ok\n\n2 passed, 0 failed\n$/);
   assert.equal(status, 0);
 });
 
 test('the quick tier fails if a test does', () => {
   const { status, out } = runBuildTests('printf "ℹ pass 2\\nℹ fail 1\\n✖ failing tests:\\n✖ b\\n"; exit 1', '60', ['test_quick']);
-  assert.match(out, /\n {2}failed: b\n2 passed, 1 failed\n$/);
+  assert.match(out, /\n {2}failed: b\n2 passed, 1 failed\nto repeat only what has failed:\n {4}\.\/build\.sh test failed\n$/);
   assert.equal(status, 1);
 });
 
 test('the full tier selects no test files', () => {
-  assert.match(runBuildTests('echo "arguments: $*" >&3').out, /^arguments: test\/all\.mjs$/m);
+  const { out } = runBuildTests('echo "arguments: $*" >&3', '60', ['test_all']);
+  assert.match(out, /^arguments: test\/all\.mjs$/m);
+});
+
+test('the slow tier runs the other test files, the package and the lab', () => {
+  const { out } = runBuildTests('echo "arguments: $*" >&3');
+  assert.match(out, /^arguments: test\/all\.mjs --slow$/m);
+  assert.deepEqual(out.match(/(?<=^ {2})[a-z]+(?= +[\d.-]+ )/gm)?.sort(), ['lab', 'package', 'tests']);
 });
 
 for (const words of [['fast'], ['all', 'quick']])
   test(`\`test ${words.join(' ')}\` is a usage error`, () => {
     const { status, stdout, stderr } = spawnSync(buildScript, ['test', ...words], { encoding: 'utf8', timeout: 50_000 });
-    assert.match(stderr, /^ {2}\.\/build\.sh test quick /m);
+    assert.match(stderr, /^ {2}\.\/build\.sh test slow /m);
     assert.deepEqual([status, stdout], [2, '']);
   });

@@ -1,4 +1,4 @@
-/** Lets the test runner and the lab skip what has passed in an earlier sitting of `./build.sh test all`. See the script `checkpoint`. */
+/** Lets the test runner and the lab skip what has passed before. See the script `checkpoint`. */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
@@ -17,7 +17,7 @@ export function skipPassedParts<Part>(parts: readonly Part[], getName: (part: Pa
   return parts.filter((part) => !passed.includes(part));
 }
 
-/** Returns false if the pass does not count, because the tree has changed. */
+/** Returns false if the pass does not count, because the code has changed. */
 export function recordPass(name: string): boolean {
   return runCheckpoint('record', name);
 }

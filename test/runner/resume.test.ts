@@ -23,7 +23,10 @@ check_package() { part package && echo package >"$deb"; }
 run_tool() { part "$1 \${*: -1}"; }
 lab() { true; }
 seed_parts=1 sweep_parts=2 year_sites=(office)
-test_everything "$TIER"`;
+package() { true; }
+require_programs() { true; }
+install_dependencies() { true; }
+if [[ $TIER == failed ]]; then repeat_failed; else run_tier "$TIER"; fi`;
 
 const testFile = (name: string): string => `import { appendFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -33,6 +36,8 @@ test('${name}', () => {
   if (process.env.FAIL_IN === '${name}') throw new Error('planted');
 });`;
 
+/** These parts read the manual or are short, so they have no checkpoint. */
+const alwaysRun = ['lint', 'package', 'types'];
 const allParts = ['a', 'b', 'lint', 'package', 'seeds 1/1', 'sweep 1/2', 'sweep 2/2', 'types', 'year office'];
 
 function createCheckout(t: TestContext) {
@@ -55,6 +60,7 @@ function createCheckout(t: TestContext) {
   for (const name of ['a', 'b']) write(`test/${name}.test.ts`, testFile(name));
   // These durations give each file a group of its own.
   write('test/runner/durations.json', '{ "test/a.test.ts": 900, "test/b.test.ts": 900 }');
+  mkdirSync(join(cwd, 'docs'));
   execFileSync('git', ['init', '--quiet'], { cwd });
   execFileSync('git', ['add', '--all'], { cwd });
   const start = (settings: Readonly<Record<string, string>> = {}) => {
@@ -75,27 +81,66 @@ test('test all repeats nothing that has passed, and still finds a fault in its l
   });
   assert.deepEqual(start({ STOP_IN: 'sweep 2/2', FAIL_IN: 'b' }).result, {
     passed: false,
-    ran: ['b', 'seeds 1/1', 'sweep 1/2', 'sweep 2/2'],
+    ran: ['b', 'lint', 'package', 'seeds 1/1', 'sweep 1/2', 'sweep 2/2', 'types'],
   });
-  assert.deepEqual(start({ FAIL_IN: 'sweep 2/2' }).result, { passed: false, ran: ['b', 'sweep 2/2'] });
+  assert.deepEqual(start({ FAIL_IN: 'sweep 2/2' }).result, { passed: false, ran: ['b', 'lint', 'package', 'sweep 2/2', 'types'] });
   const { result, output } = start();
-  assert.deepEqual(result, { passed: true, ran: ['sweep 2/2'] });
-  for (const name of ['lint', 'package', 'test group 1/2', 'sweep 1/2'])
-    assert.ok(output.includes(`skipped, passed before: ${name}`), name);
+  assert.deepEqual(result, { passed: true, ran: ['lint', 'package', 'sweep 2/2', 'types'] });
+  for (const name of ['year on office', 'test group 1/2', 'sweep 1/2']) assert.ok(output.includes(`skipped, passed before: ${name}`), name);
 });
 
 test('test all starts again after an uncommitted change, and test never skips anything', (t) => {
   const { start, write } = createCheckout(t);
   assert.deepEqual(start().result, { passed: true, ran: allParts });
-  assert.deepEqual(start({ TIER: '' }).result, { passed: true, ran: ['a', 'b', 'lint', 'package', 'types'] });
+  assert.deepEqual(start({ TIER: 'slow' }).result, { passed: true, ran: ['a', 'b', 'package'] });
   write('notes', 'new');
   assert.deepEqual(start().result, { passed: true, ran: allParts });
+});
+
+test('a corrected manual discards no checkpoint, but its own tests run again', (t) => {
+  const { start, write } = createCheckout(t);
+  const page = (sentence: string, setting: string): string => `## At home\n\n${sentence}\n\n\`\`\`yaml\n${setting}\n\`\`\`\n`;
+  write('test/links.test.ts', `${testFile('links')} // It reads docs/guide.md.`);
+  write('docs/recommended.md', page('A tyop.', 'reboot: never'));
+  assert.ok(start().result.passed);
+  for (const path of ['README.md', 'docs/guide.md']) write(path, 'corrected');
+  write('docs/recommended.md', page('A typo.', 'reboot: never'));
+  assert.deepEqual(start().result, { passed: true, ran: ['links', ...alwaysRun] });
+  write('docs/recommended.md', page('A typo.', 'reboot: always'));
+  assert.ok(start().result.ran.includes('year office'));
+});
+
+test('a corrected test file repeats the test files, but no year, seed or sweep', (t) => {
+  const { start, write } = createCheckout(t);
+  assert.ok(start().result.passed);
+  write('test/a.test.ts', `${testFile('a')} // corrected`);
+  assert.deepEqual(start().result, { passed: true, ran: ['a', 'b', ...alwaysRun] });
+});
+
+test('test failed repeats only the files and phases that have not passed, also after a correction', (t) => {
+  const { start, write } = createCheckout(t);
+  assert.match(start({ TIER: 'failed' }).output, /^no tests have run in this folder yet/m);
+  for (const name of ['c', 'd', 'e', 'f', 'g']) write(`test/${name}.test.ts`, testFile(name));
+  assert.match(start({ TIER: 'quick', FAIL_IN: 'e' }).output, /\n {4}\.\/build\.sh test failed$/m);
+  assert.deepEqual(start({ TIER: 'failed', FAIL_IN: 'e' }).result, { passed: false, ran: ['e'] });
+  write('notes', 'a correction');
+  assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['e'] });
+  assert.equal(start({ TIER: 'quick', FAIL_IN: 'types' }).result.ran.length, 7);
+  assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['types'] });
+});
+
+test('test failed does not repeat what test all has skipped', (t) => {
+  const { start, write } = createCheckout(t);
+  for (const _sitting of [1, 2]) assert.equal(start({ FAIL_IN: 'sweep 1/2' }).result.passed, false);
+  write('notes', 'a correction');
+  assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['sweep 1/2'] });
 });
 
 test('only test all runs the checks of the tools', (t) => {
   const { start, write } = createCheckout(t);
   write('test/tools/explore.test.ts', testFile('explore'));
-  assert.deepEqual(start({ TIER: '' }).result, { passed: true, ran: ['a', 'b', 'lint', 'package', 'types'] });
+  assert.deepEqual(start({ TIER: 'quick' }).result, { passed: true, ran: ['lint', 'types'] });
+  assert.deepEqual(start({ TIER: 'slow' }).result, { passed: true, ran: ['a', 'b', 'package'] });
   assert.ok(start().result.ran.includes('explore'));
 });
 

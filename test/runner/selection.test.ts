@@ -22,6 +22,8 @@ test('the quick tier has the fast files, the new files and the golden logs', () 
 for (const [what, ...pieces] of [
   ['starts a browser', 'await launch', 'Browser()'],
   ['starts an sshd', 'await Sshd', '.start()'],
+  ['needs root', 'process.get', 'uid?.() === 0'],
+  ['needs a further program', 'skip: miss', "ing('promtool')"],
   ['names the site with 16 nodes', "readSite('ceph", "-cluster')"],
   ['uses all sites', 'for (const name of site', 'Names)'],
 ])
@@ -74,11 +76,11 @@ test('stores the measured durations, keeps those of files that did not run, and 
 
 test('the durations are stale if a file of the quick tier has become slow, but not if the whole machine is', () => {
   const files = [file('quick', 1), file('new'), file('slow', 1000)];
-  assert.deepEqual(findStaleDurations(files, { quick: 9, new: 12, slow: 1000 }), [
-    'quick is in the quick tier, but took 9 s',
-    'new is in the quick tier, but took 12 s',
+  assert.deepEqual(findStaleDurations(files, { quick: 19, new: 22, slow: 1000 }), [
+    'quick is in the quick tier, but took 19 s',
+    'new is in the quick tier, but took 22 s',
   ]);
-  assert.deepEqual(findStaleDurations(files, { quick: 9, new: 12, slow: 9000 }), []);
+  assert.deepEqual(findStaleDurations(files, { quick: 19, new: 22, slow: 9000 }), []);
 });
 
 test('the durations are stale if many files have none', () => {

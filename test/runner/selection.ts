@@ -25,8 +25,8 @@ export const releaseOnlyPaths: readonly string[] = [
   'test/year/weeks.test.ts',
 ];
 
-/** The quick tier leaves out the files that are recorded with a longer duration. */
-const maxQuickSeconds = 2;
+/** The files that are recorded with a longer duration are in the slow tier. Lower this when `./build.sh test` outgrows ten minutes. */
+const maxQuickSeconds = 5;
 
 const assumedSeconds = 0.5;
 const maxUnrecordedFiles = 20;
@@ -37,14 +37,28 @@ const maxGroupSeconds = 300;
 /** Matches the source of a test file that starts a browser or an sshd, or uses the site with 16 nodes. */
 const heavyFixturePattern = /\blaunchBrowser\(|\bSshd\.start\(|\bsiteNames\b|['"]ceph-cluster['"]/;
 
+/** Matches the source of a test file that needs root, or a program that only the slow tier installs. It would be skipped without them. */
+const extraNeedsPattern = /\bprocess\.getuid\b|\bwithoutSshd\b|\b(missing|skipUnlessInstalled)\((?!'(jq|curl|dpkg|apt-get)')/;
+
+/** Matches the source of a test file that may read the manual. */
+const manualPattern = /README|CHANGELOG|\.md\b|docs\/|docgen\/|public-interface/;
+
+/** Returns true for a file of `./build.sh test`. The others are in the slow tier, apart from `releaseOnlyPaths`. */
 export function isInQuickTier({ path, source, seconds = assumedSeconds }: TestFile): boolean {
-  return alwaysQuickPaths.includes(path) || (seconds <= maxQuickSeconds && !heavyFixturePattern.test(source));
+  if (alwaysQuickPaths.includes(path)) return true;
+  if (releaseOnlyPaths.includes(path) || seconds > maxQuickSeconds) return false;
+  return !heavyFixturePattern.test(source) && !extraNeedsPattern.test(source);
+}
+
+/** Checkpoints ignore the manual, so such a file must run in every sitting of `./build.sh test all`. */
+export function mayReadManual({ path, source }: TestFile): boolean {
+  return /^test\/(docs|package|repository)\//.test(path) || manualPattern.test(source);
 }
 
 /**
  * Returns the reasons to record the durations again. A file's time is compared with the others', so a slow machine gives no reason.
  *
- * @param measured The seconds of each file in a run of a full tier.
+ * @param measured The seconds of each file in the last run.
  */
 export function findStaleDurations(files: readonly TestFile[], measured: Readonly<Record<string, number>>): readonly string[] {
   const ran = files.filter(({ path }) => path in measured);
