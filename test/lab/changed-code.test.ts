@@ -8,12 +8,12 @@ import { findChangedCode, readSourceChanges } from '../../lab/changed-code.ts';
 
 const stop = 'function stop(id: number): void {\n  drain(id);\n  halt(id);\n}\n';
 const limit = 'export const limit = 3;\n';
-const original = `import { drain, halt } from './nodes.ts';\n${stop}${limit}`;
+const original = `import { drain, halt } from 'nodes';\n${stop}${limit}`;
 
 const cases: readonly (readonly [title: string, after: Readonly<Record<string, string>>, changed: readonly string[]])[] = [
   ['a renamed file', { 'b.ts': original }, []],
-  ['another import path', { 'a.ts': original.replace('./nodes', '../pve/nodes') }, []],
-  ['a function that moves to a new file', { 'a.ts': limit, 'b.ts': `import { drain, halt } from './nodes.ts';\nexport ${stop}` }, []],
+  ['another import path', { 'a.ts': original.replace("'nodes'", "'cluster'") }, []],
+  ['a function that moves to a new file', { 'a.ts': limit, 'b.ts': `import { drain, halt } from 'nodes';\nexport ${stop}` }, []],
   ['a comment and a type', { 'a.ts': original.replace('function stop(id: number)', '/** Stops it. */\nfunction stop(id: Id)') }, []],
   ['another value', { 'a.ts': original.replace('3', '4') }, ['a.ts']],
   ['two swapped statements', { 'a.ts': original.replace('drain(id);\n  halt(id)', 'halt(id);\n  drain(id)') }, ['a.ts']],
