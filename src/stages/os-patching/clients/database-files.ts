@@ -42,11 +42,13 @@ const searchTimeoutMs = 60_000;
 const maxFiles = 20;
 
 export function writtenDatabaseFilesQuery(mounts: readonly string[], withinMinutes: number): Query<readonly string[]> {
+  const isWritten = ['-type', 'f', '-size', '+0', '-mmin', `-${withinMinutes}`];
   const command = readOnlyCommand(
     searchTimeoutMs,
     ...(['find', ...mounts.map(assertNotCliOption), '-xdev', ...matchAnyPath(systemPaths), '-prune'] as const),
-    ...['-o', '-type', 'f', '-size', '+0', '-mmin', `-${withinMinutes}`],
-    ...['(', ...matchAnyPath(databasePaths), '-print', '-o', '-exec', 'sh', '-c', sqliteHeaderScript, 'sh', '{}', '+', ')'],
+    ...['-o', ...isWritten, ...matchAnyPath(databasePaths), '-print'],
+    // BusyBox never runs the last batch of an `-exec … +` that stands in parentheses.
+    ...['-o', ...isWritten, '-exec', 'sh', '-c', sqliteHeaderScript, 'sh', '{}', '+'],
   );
   return rawQuery(command, ({ exitCode, stdout, stderr }, source, fail) => {
     const files = nonEmptyLines(stdout).filter((line) => line.startsWith('/'));
