@@ -75,7 +75,7 @@ node_programs=(node=nodejs npm=npm)
 package_programs=("${node_programs[@]}" dpkg-buildpackage=dpkg-dev dh=debhelper)
 quick_programs=("${node_programs[@]}" openssl=openssl jq=jq curl=curl git=git)
 # The tests use chromium for the report, tmux for the live view and zsh for its completion script.
-test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh gpg=gpg gpg-agent=gpg-agent apt-ftparchive=apt-utils
+test_programs=("${package_programs[@]}" lintian=lintian chromium=chromium tmux=tmux zsh=zsh busybox=busybox gpg=gpg gpg-agent=gpg-agent apt-ftparchive=apt-utils
   openssl=openssl jq=jq curl=curl git=git visudo=sudo sshd=openssh-server promtool=prometheus prometheus-node-exporter=prometheus-node-exporter)
 signing_programs=(gpg=gpg gpg-agent=gpg-agent)
 repository_programs=("${package_programs[@]}" "${signing_programs[@]}" apt-ftparchive=apt-utils)

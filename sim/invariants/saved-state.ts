@@ -3,7 +3,7 @@ import { writesToDatabase } from '../guests/database-files.ts';
 import { listGuestKeys } from './configuration.ts';
 import { getConfigAt, type RunHistory } from './history.ts';
 
-export const dataServerPattern = /^(postgresql|mariadb|redis|rabbitmq|mosquitto|syncthing|dovecot|smbd)/;
+export const dataServerPattern = /^(postgresql|mariadb|redis|rabbitmq|mosquitto|syncthing|dovecot|smbd|k3s\.|rke2-server|vault\.|openbao)/;
 
 export function checkDiscardedDataSaved(history: RunHistory): string | undefined {
   const { world, facts, journal } = history;

@@ -131,6 +131,12 @@ test("a node's reboot does not seal a secret store unasked", async () => {
   assert.deepEqual(site.program.world.node('pve1').apt.pending, []);
 });
 
+test('a secret store in Docker is patched, but not restarted unasked', async () => {
+  const { show, runOn } = await createSite({ containers: ['vault', 'traefik'], pending: [libc] });
+  assert.match(await show('check'), /Vault comes back sealed/);
+  assert.deepEqual(await runOn('04-05'), { pending: 0, restarts: 0 });
+});
+
 test('a node with encrypted ZFS is patched, and reboots once its owner has consented', async () => {
   const { site, show, runOn } = await createSite({}, {}, { nodes: { pve1: { ...dueNode, unlocked: ['zfs rpool/safe'] } } });
   const node = site.program.world.node('pve1');

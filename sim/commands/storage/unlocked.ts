@@ -1,12 +1,11 @@
 /** Simulates the queries for what a person has unlocked. The simulated owner unlocks everything again right after a boot. */
 import type { SimProcess } from '../../hosts/process.ts';
-
-const storePrograms: Readonly<Record<string, string>> = { 'vault.service': 'vault', 'openbao.service': 'bao' };
+import { listPrograms } from '../system/programs.ts';
 
 export function printUnlockedItems(process: SimProcess): number {
-  const { spec, services } = process.node;
+  const { spec } = process.node;
   process.out(...(spec.unlocked ?? []).filter((item) => !item.startsWith('zfs ')));
-  process.out(...services.flatMap((service) => storePrograms[service] ?? []).map((program) => `secret-store ${program}`));
+  process.out(...listPrograms(process.node).flatMap((program) => (/^(vault|bao)$/.test(program) ? `secret-store ${program}` : [])));
   return 0;
 }
 

@@ -41,6 +41,8 @@ import { printBootPartitionSpace } from '../boot/proxmox-boot-tool.ts';
 import { deviceRolesScript } from '../../../src/stages/pve/clients/boot/kernel-devices.ts';
 import { printDeviceRoles } from './dmesg.ts';
 import { printUnlockedItems } from '../storage/unlocked.ts';
+import { printProgramNames } from './programs.ts';
+import { runningProgramNamesScript } from '../../../src/clients/linux/server-processes.ts';
 import { unlockedItemsScript } from '../../../src/clients/linux/unlocked.ts';
 import { aptPolicyScript } from '../../../src/clients/apt/pinned-fixes.ts';
 import { apkPinnedUpdatesScript } from '../../../src/stages/os-patching/package-managers/apk/clients/pinned-updates.ts';
@@ -67,6 +69,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);
   if (flag === '-c' && script === deviceRolesScript) return printDeviceRoles(process);
   if (flag === '-c' && script === unlockedItemsScript) return printUnlockedItems(process);
+  if (flag === '-c' && script === runningProgramNamesScript) return printProgramNames(process);
   if (flag === '-c' && script === changelogScript) return printChangelog(process);
   if (flag === '-c' && script === pastUpgradesScript) return printPastUpgrades(process);
   // A simulated machine has no apt preferences of its own.

@@ -54,6 +54,8 @@ const servicesByDataServer: Readonly<Record<DataServer, string>> = {
   'sync server': 'syncthing.service',
   'mail server': 'dovecot.service',
   'file server': 'minio.service',
+  'secret store': 'vault.service',
+  'Kubernetes server': 'k3s.service',
 };
 
 function copyDataServer({ inside }: GuestSpec, server: DataServer | undefined): Partial<GuestSpec> {

@@ -53,7 +53,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
   const machine = guestToMachine(guest, runtime.config);
   const withSnapshot: MachineToPatch = { ...machine, settings: { ...machine.settings, snapshot: true } };
   const hostShell = { shell: runtime.ports.shell, host: getMachineConnectionTarget(machine, cluster, runtime.config) };
-  const { system, marks, executables, listeners, fuseMounts, ...first } = await runQueries(hostShell, {
+  const { system, marks, programs, listeners, fuseMounts, ...first } = await runQueries(hostShell, {
     ...workloadQueries,
     system: osReleaseQuery,
     marks: applianceDetectionFilesQuery,
@@ -63,12 +63,12 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
   const reading = await readWorkloads(hostShell, first);
   const workloads = listKnownWorkloads(reading).filter(({ state }) => state !== 'stopped');
   const services = workloads.flatMap(({ kind, name }) => (kind === 'service' ? name : []));
-  const isComplete = reading.service.known && (executables.known || (reading.container.known && reading.container.value.length === 0));
+  const isComplete = reading.service.known && (programs.known || (reading.container.known && reading.container.value.length === 0));
   const freezeHazard = await findFreezeHazard(guest, valueOrDefault(fuseMounts, []), ['snapshot', true], cluster, runtime);
   return {
     canSnapshot: (await findSnapshotObstacle(withSnapshot, cluster, runtime)) === undefined,
     mayHangIfFrozen: freezeHazard !== undefined,
-    dataServer: identifyDataServer(reading, { executables, listeners }) ?? (isComplete ? undefined : 'unknown'),
+    dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??

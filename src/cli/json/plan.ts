@@ -1,5 +1,6 @@
 /** Describes the JSON of a plan. */
 import { z } from 'zod';
+import { dataServers } from '../../model/database-detection/data-servers.ts';
 import { evacuationMethods } from '../../model/guest-policies/evacuation-method.ts';
 import {
   restartCauseKinds,
@@ -62,7 +63,7 @@ const step = named(
     backup: [optional(plannedBackup), 'Set on the step that backs a guest up.'],
     rollbackMode: [optional(oneOf('automatic', 'manual')), 'Set on the snapshot step: how a guest that its update breaks is rolled back.'],
     dataServer: [
-      optional(oneOf('database', 'message broker', 'sync server', 'mail server', 'file server')),
+      optional(oneOf(...dataServers)),
       "Set on the snapshot step: the server in the guest that keeps a group's entry from rolling it back.",
     ],
     withoutSave: [optional(text), 'Set on the snapshot step: why writes to a database could not be saved, and so prevent a rollback.'],

@@ -2,6 +2,7 @@
 import type { UnlockedItem } from '../../model/storage/volume-state.ts';
 import { commandTimeoutsMs, readOnlyCommand, splitCommandLineAtSpaces, withLargeOutputLimit } from '../core/command.ts';
 import { matchOutputOrThrow, nonEmptyLines, rawQuery, textQuery, type Query } from '../core/query.ts';
+import { forEachSecretStore } from './server-processes.ts';
 import { isZfsUnavailable } from './zpool.ts';
 
 /** Only an encryption root has a key location. One whose key is not loaded, such as a received backup, loses nothing in a restart. */
@@ -21,6 +22,14 @@ export const unlockedDatasetsQuery: Query<readonly UnlockedItem[]> = rawQuery(
 
 const datasetRow = /^(\w[\w.:/% -]{0,255})\t([^\t]+)\t(-|none|available|unavailable)$/;
 
+const printIfSealedAfterRestart = String.raw`  echo "$words" | grep -qx -e -dev && continue
+  [ "$2" != container ] && grep -qs ':/lxc/' "$process/cgroup" && continue
+  tr '\0' '\n' <"$process/environ" | grep -E '^(VAULT|BAO)_SEAL_TYPE=.' | grep -qv shamir && continue
+  echo "$words" | sed -n '/^--*config$/{n;p;}' | while read -r path; do
+    case $path in /*) path=$process/root$path ;; *) path=$process/cwd/$path ;; esac
+    grep -hsE '^[[:space:]]*seal[[:space:]]|"seal"[[:space:]]*:' "$path" "$path"/*.hcl "$path"/*.json
+  done | grep -qv shamir || echo "secret-store $name"`;
+
 /**
  * Prints a line for each open LUKS volume that has no key file, key script, TPM without a PIN or Clevis binding (`man crypttab`), and for
  * each Vault or OpenBao server without a `seal` that opens it. The servers in a node's containers are not the node's.
@@ -39,18 +48,7 @@ export const unlockedItemsScript = String.raw`cd "$1" || exit
   esac
   echo "luks $name"
 done
-for comm in $(grep -lsxE 'vault|bao|openbao' proc/[0-9]*/comm); do
-  process=$(dirname "$comm")
-  words=$(tr '\0=' '\n\n' <"$process/cmdline") && read -r name <"$comm" || continue
-  echo "$words" | grep -qx server || continue
-  echo "$words" | grep -qx -e -dev && continue
-  [ "$2" != container ] && grep -qs ':/lxc/' "$process/cgroup" && continue
-  tr '\0' '\n' <"$process/environ" | grep -E '^(VAULT|BAO)_SEAL_TYPE=.' | grep -qv shamir && continue
-  echo "$words" | sed -n '/^--*config$/{n;p;}' | while read -r path; do
-    case $path in /*) path=$process/root$path ;; *) path=$process/cwd/$path ;; esac
-    grep -hsE '^[[:space:]]*seal[[:space:]]|"seal"[[:space:]]*:' "$path" "$path"/*.hcl "$path"/*.json
-  done | grep -qv shamir || echo "secret-store $name"
-done
+${forEachSecretStore(printIfSealedAfterRestart)}
 exit 0`;
 
 /** Ceph (by the UUID of a logical volume), LINSTOR and Kubernetes open their own volumes. */

@@ -4,6 +4,7 @@
  */
 import type { StorageFacts } from '../../model/cluster/cluster-state.ts';
 import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../model/cluster/node.ts';
+import { secretStorePrograms } from '../../model/database-detection/data-servers.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { listUnlockedItems, restartRiskCheck, type RestartRiskFacts } from '../../model/restart-facts/restart-risks.ts';
 import { formatSuggestedFixes, type Finding } from '../../model/run/finding.ts';
@@ -70,7 +71,7 @@ function listRebuilds({ machine, facts: { mdArrays } }: RestartRiskInput): reado
 const lockDescriptions: Readonly<Record<UnlockedItem['kind'], (name: string) => string>> = {
   zfs: (name) => `the encrypted ZFS dataset ${name} needs its passphrase`,
   luks: (name) => `the LUKS volume ${name} needs its passphrase`,
-  'secret-store': (name) => `${name === 'vault' ? 'Vault' : 'OpenBao'} comes back sealed`,
+  'secret-store': (name) => `${secretStorePrograms[name] ?? name} comes back sealed`,
 };
 
 function listLocks({ machine, role, facts, unlock }: RestartRiskInput): readonly RestartRisk[] {

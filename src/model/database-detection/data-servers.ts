@@ -1,10 +1,27 @@
 /** Recognises the servers whose clients would lose data in a rollback, by the names of a guest's services, containers and programs. */
 
-export type DataServer = 'database' | 'message broker' | 'sync server' | 'mail server' | 'file server';
+export const dataServers = [
+  'database',
+  'message broker',
+  'sync server',
+  'mail server',
+  'file server',
+  'secret store',
+  'Kubernetes server',
+] as const;
+
+export type DataServer = (typeof dataServers)[number];
+
+/** Maps the program of each secret store to its product. Such a store also comes back sealed from a restart. */
+export const secretStorePrograms: Readonly<Record<string, string>> = { vault: 'Vault', bao: 'OpenBao', openbao: 'OpenBao' };
 
 const matchWords = (words: string): RegExp => new RegExp(`(^|[_.-])(${words})($|[^a-z])`, 'i');
 
 const patternsByServer: readonly (readonly [DataServer, RegExp])[] = [
+  // These servers have etcd built in, whose members must not go back alone. Their agents are named `k3s-agent` and `rke2-agent`.
+  ['Kubernetes server', /^(k3s(-server)?|rke2-server)(\.service)?$/],
+  // A unit of this name may run an agent, so only the program counts.
+  ['secret store', new RegExp(`^(${Object.keys(secretStorePrograms).join('|')})$`)],
   [
     'database',
     matchWords(

@@ -63,9 +63,9 @@ accuracysec acquire across act action actions activate activating activation act
 actual actually add added added-hook added-steps added-work addext adding addition addr address addresses adds admin administrator
 admission admit admit-guests admitted adopt adopted adoption advance advanced advice advises advisories affect affected affinity
 after after-context after-cut after-nodes after-service after-web-server after_first_node afterwards again against age age-unknown
-agent agent-device ago agree ahead ahosts alarm alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences
-alertmanager.token alertmanager.wait_for alertname alerts all all-except alloc allow allow-downgrades allow-insecure
-allow-releaseinfo-change allow_removals allowed-nodes allows allowunauthenticated alone alongside alpine already
+agent agent-device ago agree ahead ahosts ahsvxe alarm alert alertmanager alertmanager.ca_file alertmanager.login
+alertmanager.silences alertmanager.token alertmanager.wait_for alertname alerts all all-except alloc allow allow-downgrades
+allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows allowunauthenticated alone alongside alpine already
 already-rolled-back already-there alrm also alter alternative although always ambiguous amd amd-sev amd64 amd64-microcode among
 amount amp an ana and anew announce announced announces another ansi_colors_disabled answer answered answering answers any
 any-plan anything anyway aof apache apart api api.err.devicebusy api.err.loginrequired api.err.nopermission api.err.nositecontext
@@ -225,21 +225,21 @@ never-include-phased-updates neverautoremove new new-kernel new_kernel new_kerne
 newermt newest newest-on-zfs newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime nf nfc nfs
 nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run no-all-versions no-answer no-block no-checks
 no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-refresh
-no-release-info no-remove no-return no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey no_sigdump
-no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity node-driver node-health
-node-id node-maintenance node-rollback node.done node.drained node.js node.kernel-error node_modules nodeep-scrub nodeid nodejs
-nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodev nodown noerror nofail nofailback nofsroot nogroup
-noheadings noin non-default non-loopback none nonemptylines noninteractive noout noproxy nor norebalance norecover normal normally
-noscrub nosnaptrim nosuffix nosuid not not-after not-allowed-nodes not-approved not-back not-drained not-due not-enabled
-not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-ready not-redundant not-started
-not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification notifications
-notify notime notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx
-nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nuser-agent nvidia
-nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_unfound observation observed obstacle obstacles
-occur occurrence octopus od odd of off off-during-runs off-node offer offered offers offline offline-migration offset often ok
-ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on
-on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only
-only-older only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl
+no-release-info no-remove no-return no-save no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey
+no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity node-driver
+node-health node-id node-maintenance node-rollback node.done node.drained node.js node.kernel-error node_modules nodeep-scrub
+nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodev nodown noerror nofail nofailback
+nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive noout noproxy nor norebalance
+norecover normal normally noscrub nosnaptrim nosuffix nosuid not not-after not-allowed-nodes not-approved not-back not-drained
+not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-ready
+not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent
+notification notifications notify notime notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host
+npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric
+nuser-agent nvidia nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_unfound observation observed
+obstacle obstacles occur occurrence octopus od odd of off off-during-runs off-node offer offered offers offline offline-migration
+offset often ok ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc
+omv-salt on on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online
+only only-older only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl
 openssl.cnf opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered
 orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down
 osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped
@@ -424,8 +424,8 @@ hasUpdateCommand headers headline health healthyMembers held heldImages heldPack
 holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index
 indirect indispensableHosts inherited injection installFailure installed installedAtS installedOn installedVersion installs
 insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly
-isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeferred isDelay
-isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
+isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred
+isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
 isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel
 isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode
 isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange
@@ -471,24 +471,24 @@ savedUntilMs scenarioText schedule schedules scope script sdn security securityS
 selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings
 settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid
 silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
-skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode smtp snapshot snapshotAtMs snapshotName snapshotPath
-snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start
-startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps
-stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests
-subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs
-timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes
-totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid unattended
-uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified
-unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets
-unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages
-unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS
-upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage
-use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid
-vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries
-wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore
-why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs
-zfsPools
+skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName
+snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp
+standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn
+step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck
+stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag
+tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
+timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
+topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid
+unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes
+unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes
+unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread
+unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced
+unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
+uplink uptimeMs uptimeS uri url usage use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version
+versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor
+waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web
+weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word
+words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `

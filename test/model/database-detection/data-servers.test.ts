@@ -17,6 +17,15 @@ for (const [program, places, server] of [
   ['syncthing@anna.service', [], 'sync server'],
   ['postfix', ['::1:25'], undefined],
   ['smbd.service', [], 'file server'],
+  ['k3s.service', [], 'Kubernetes server'],
+  ['k3s-server', [], 'Kubernetes server'],
+  ['k3s-agent.service', [], undefined],
+  ['rke2-server.service', [], 'Kubernetes server'],
+  ['rke2-agent.service', [], undefined],
+  ['vault', [], 'secret store'],
+  ['bao', [], 'secret store'],
+  ['vault-agent.service', [], undefined],
+  ['vaultwarden', [], undefined],
   ['nginx.service', ['0.0.0.0:8025'], undefined],
 ] as const)
   test(`${program} on ${places.join(' and ') || 'unknown ports'} is ${server === undefined ? 'no data server' : `a ${server}`}`, () => {

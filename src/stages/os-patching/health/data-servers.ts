@@ -2,7 +2,7 @@
 import type { HostShell } from '../../../clients/core/command.ts';
 import { optionalQuery, runQueries, type QueryResults } from '../../../clients/core/query.ts';
 import { listeningPortsQuery } from '../../../clients/linux/os-facts.ts';
-import { runningExecutablesQuery } from '../../../clients/linux/processes.ts';
+import { runningProgramNamesQuery } from '../../../clients/linux/server-processes.ts';
 import { readWorkloads, workloadQueries } from '../../../engine/health/read-workloads.ts';
 import { findDataServer, type DataServer } from '../../../model/database-detection/data-servers.ts';
 import { listKnownWorkloads, type Workload, type WorkloadReading } from '../../../model/health/workload.ts';
@@ -10,8 +10,8 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { listBaselineWorkloads, type MachineHealthBaseline } from './recorded-baseline.ts';
 
-/** A container can have any name, so only the executables show what runs in it. BusyBox cannot list those. */
-export const dataServerQueries = { executables: optionalQuery(runningExecutablesQuery), listeners: listeningPortsQuery };
+/** A container can have any name, so only the programs show what runs in it. */
+export const dataServerQueries = { programs: optionalQuery(runningProgramNamesQuery), listeners: listeningPortsQuery };
 
 function listActiveNames(workloads: readonly Workload[]): readonly string[] {
   return workloads.flatMap(({ name, state }) => (state === 'stopped' ? [] : name));
@@ -19,11 +19,10 @@ function listActiveNames(workloads: readonly Workload[]): readonly string[] {
 
 export function identifyDataServer(
   reading: WorkloadReading,
-  { executables, listeners }: QueryResults<typeof dataServerQueries>,
+  { programs, listeners }: QueryResults<typeof dataServerQueries>,
 ): DataServer | undefined {
-  const programs = valueOrDefault(executables, []).map((path) => path.replace(/.*\//, ''));
   const sockets = valueOrDefault(listeners, []).map(({ place }) => place);
-  return findDataServer([...listActiveNames(listKnownWorkloads(reading)), ...programs], sockets);
+  return findDataServer([...listActiveNames(listKnownWorkloads(reading)), ...valueOrDefault(programs, [])], sockets);
 }
 
 /** A guest that does not answer is left to its turn, which cannot begin without a baseline. */
