@@ -57,6 +57,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/os-patching/requested-rollback/resolve.ts',
     'src/stages/os-patching/requested-rollback/plan.ts',
     'src/stages/os-patching/rollback/save-step.ts',
+    'src/stages/os-patching/rollback/save-readiness.ts',
     'src/stages/os-patching/rollback/own-entry.ts',
     'src/stages/os-patching/saved-state/plan-save.ts',
     'src/stages/os-patching/copies/make-copy.ts',
@@ -67,6 +68,7 @@ export const disruptionGroup: AreaGroup = {
     'src/stages/pve/steps/reboot/stopped-guests.ts',
   ],
   extraTests: {
+    'stages/os-patching/rollback/save-readiness': ['test/whole-runs/save-beside-other-backups.test.ts'],
     'stages/pve/discovery/storage/nfs-writers': ['test/stages/pve/discovery/storage/share-writers.test.ts'],
     'stages/pve/rollout/failures/limit-turn': ['test/stages/pve/rollout/failures/stop-node-work.test.ts'],
     'stages/os-patching/copies/prune-copies': ['test/stages/os-patching/copies/earlier-backups.test.ts'],

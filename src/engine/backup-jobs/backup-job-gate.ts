@@ -58,10 +58,10 @@ export async function readTrackedJobs(context: RunContext): Promise<QueryResult<
 }
 
 export async function findBackupObstacle({ scope, estimateMs }: PendingTurn, context: RunContext): Promise<BackupObstacle | undefined> {
-  if (context.getClusterState().mayHaveBackupJobs !== true || scope.guests.length + scope.storages.length === 0) return undefined;
-  const jobs = await readTrackedJobs(context);
+  const mayMeetJobs = context.getClusterState().mayHaveBackupJobs === true && scope.guests.length + scope.storages.length > 0;
+  const jobs = mayMeetJobs ? await readTrackedJobs(context) : knownValue([]);
   if (!jobs.known) return { kind: 'unknown', why: jobs.why };
-  if (!jobs.value.some((job) => isJobAffected(job, scope))) return undefined;
+  if (scope.backupNode === undefined && !jobs.value.some((job) => isJobAffected(job, scope))) return undefined;
   const nowMs = context.runtime.ports.clock.now();
   const tasks = await tryQuery(getLocalShell(context), clusterTasksQuery);
   if (!tasks.known) return { kind: 'unknown', why: tasks.why };

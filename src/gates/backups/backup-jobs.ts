@@ -25,6 +25,8 @@ export interface TurnScope {
   readonly guests: readonly { readonly vmid: number; readonly node: string }[];
   /** The storages that its machine serves. */
   readonly storages: readonly string[];
+  /** Set if it may have to back its guest up at once, for which any running backup on this node is in the way. */
+  readonly backupNode?: string;
 }
 
 const emptyScope: TurnScope = { guests: [], storages: [] };
@@ -108,7 +110,7 @@ export function findBackupConflict(scope: TurnScope, turnMs: number, activity: B
   // A task does not name its job, and names its guest only if it has just one.
   const running = runningTasks.find(({ type, node, id }) => {
     const guests = scope.guests.filter((guest) => guest.node === node && (id === '' || id === `${guest.vmid}`));
-    return type === 'vzdump' && jobs.some((job) => isJobAffected(job, { ...scope, guests }));
+    return type === 'vzdump' && (node === scope.backupNode || jobs.some((job) => isJobAffected(job, { ...scope, guests })));
   });
   if (running !== undefined) return { kind: 'running', node: running.node };
   const due = jobs.flatMap((job) => {

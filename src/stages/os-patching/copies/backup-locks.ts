@@ -12,21 +12,48 @@ import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.
 import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { TaskFacts } from '../../../model/cluster/task.ts';
 import { formatUnlockCommand, getGuestCliTool } from '../../../model/guests/guest.ts';
-import type { MachineStep } from '../../../model/plan/step.ts';
+import { isMachineStep, type MachineStep } from '../../../model/plan/step.ts';
 import { startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { deleteSnapshotArgv, guestSnapshotsQuery, guestSnapshotStateQuery } from '../clients/guest-snapshots.ts';
 import { hasLostRaceForNode } from '../clients/vzdump.ts';
 import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
 import { getShellOnNodeHostingGuest, refreshMachineConnectionTarget } from '../machine/define-step.ts';
-import { isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../guest-tasks/guest-jobs.ts';
-import { createBackupFailure } from './backup-facts.ts';
+import { getStepStartMs, isGuestStopped, peekGuestJob, readGuestJob, removeFinishedGuestJob } from '../guest-tasks/guest-jobs.ts';
+import { BackupFailedError, type CopyPurpose } from './backup-facts.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { readTimeline } from '../../../engine/journal/timeline.ts';
+import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { measureAge } from '../../../model/time/age.ts';
 
 /** A node runs one vzdump at a time, and a job for several guests names none of them. */
-async function findCompetingTask(node: string, vmid: number, context: RunContext): Promise<TaskFacts | undefined> {
+async function findCompetingTask(node: string, vmid: number | undefined, context: RunContext): Promise<TaskFacts | undefined> {
   const tasks = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery));
   return tasks.find((task) => task.id === `${vmid}` || (task.type === 'vzdump' && task.node === node));
 }
+
+/** A rollback cannot wait long, so the saves on a node go before its other backups, in the order in which they were planned. */
+function findPendingSave({ node: title }: MachineStep, node: string, context: RunContext): string | undefined {
+  const guests = valueOrDefault(context.getClusterState().guests, []).filter((guest) => guest.node === node);
+  const first = [...context.state().steps.values()].find(
+    ({ step, status }) =>
+      status !== 'done' &&
+      isMachineStep(step) &&
+      isStepOfKind(step, 'save-state') &&
+      guests.some(({ vmid }) => vmid === step.guest?.vmid) &&
+      context.state().nodesDone.every((turn) => turn.node !== step.node),
+  )?.step.node;
+  return first === undefined || first === title ? undefined : `the save of ${first}`;
+}
+
+/** Describes what has the node's next backup, unless that is the step's guest. */
+export async function findOtherBackup(step: MachineStep, node: string, context: RunContext): Promise<string | undefined> {
+  const task = await findCompetingTask(node, undefined, context);
+  return task === undefined ? findPendingSave(step, node, context) : `another backup on ${node}`;
+}
+
+/** The guest is stopped for its save, and the backup needs its time too. */
+const maxSaveWaitMs = 5 * 60_000;
 
 /** The cluster's task list may show a task a few seconds after its lock. */
 const taskListDelayMs = 30_000;
@@ -35,13 +62,13 @@ const taskListDelayMs = 30_000;
  * Waits here instead of in vzdump, where neither a request to pause nor the end of the window could stop the backup from starting.
  *
  * @returns True if it had to wait.
- * @throws PauseError if the task does not end, or the guest stays stopped or locked.
+ * @throws BackupFailedError if the task does not end, or the guest stays locked, or stays stopped although it is to be updated.
  */
-export function waitForOtherTasks(step: MachineStep, context: RunContext): Promise<boolean> {
+export function waitForOtherTasks(step: MachineStep, purpose: CopyPurpose, context: RunContext): Promise<boolean> {
   const { deadlines } = context.runtime.config;
   let hasWaited = false;
   const giveUp = (why: string, remedy: RichText) => (): never => {
-    throw createBackupFailure(step, 'was not started', { why, remedy });
+    throw new BackupFailedError(step, 'was not started', { why, remedy });
   };
   const poll = async (): Promise<PollResult<boolean>> => {
     await confirmStepNotHalted(step.id, context);
@@ -51,8 +78,10 @@ export function waitForOtherTasks(step: MachineStep, context: RunContext): Promi
     const task = await findCompetingTask(node, guest.vmid, context);
     const { lock } = await runQuery(hostShell, guestSnapshotStateQuery(node, guest));
     const isFree = task === undefined && lock === undefined;
-    if (isFree && !(await isGuestStopped(hostShell, guest))) return { value: hasWaited };
+    const save = purpose === 'update' ? findPendingSave(step, node, context) : undefined;
+    if (isFree && save === undefined && (purpose !== 'update' || !(await isGuestStopped(hostShell, guest)))) return { value: hasWaited };
     hasWaited = true;
+    if (save !== undefined) return { waitingFor: `${save} to finish`, onTimeout: giveUp(`${save} is still running`, 'wait for it') };
     // A node that has just booted would not start a guest that a backup has locked.
     if (isFree) {
       const onTimeout = giveUp('the guest is not running', rich`on ${node}: ${cmd`${getGuestCliTool(guest.kind)} start ${guest.vmid}`}`);
@@ -65,9 +94,12 @@ export function waitForOtherTasks(step: MachineStep, context: RunContext): Promi
     const what = `${task.type === 'vzdump' ? 'another backup' : `task ${task.type}`} on ${task.node}`;
     return { waitingFor: `${what} to finish`, onTimeout: giveUp(`${what} is still running`, 'wait for the task to finish') };
   };
-  const timeoutMs = minutesToMs(deadlines.drain);
+  const [waitPurpose, timeoutMs] =
+    purpose === 'update'
+      ? (['precondition', minutesToMs(deadlines.drain)] as const)
+      : (['completion', maxSaveWaitMs - measureAge(readTimeline(context), getStepStartMs(step, context)).ms] as const);
   const notice = { subject: step.node, afterMs: 60_000, cleared: 'the backup can start' };
-  return waitUntil({ purpose: 'precondition', timeoutMs, pollMs: 10_000, maxPollMs: 30_000, notice, poll }, context);
+  return waitUntil({ purpose: waitPurpose, reportsTimeout: true, timeoutMs, pollMs: 10_000, maxPollMs: 30_000, notice, poll }, context);
 }
 
 /** vzdump gives this name to a container's temporary snapshot. */

@@ -4,9 +4,7 @@ import type { RunContext } from '../../../engine/context/run-context.ts';
 import { createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
 import { findProtectionShortage } from '../../../gates/backups/backup-before-update.ts';
 import { findCopyPileUp } from './retention-policy.ts';
-import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
-import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -15,7 +13,7 @@ import { deleteOwnBackup } from './own-backups.ts';
 import { pruneCopies } from './prune-copies.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
-import { getPlannedBackup, listGuestBackups } from './backup-facts.ts';
+import { listGuestBackups, type CopyPurpose, type GuestOnNode } from './backup-facts.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -55,23 +53,24 @@ async function deleteEarlierBackups(step: MachineStep, context: RunContext): Pro
 }
 
 /**
- * Returns why the guest cannot get another backup. If the storage allows no further protected one, proxroll's last backup goes first,
- * unless it leads back to before a failure.
+ * Returns why the guest cannot get another backup. If the storage allows no further protected one, proxroll's last backup gives way to
+ * that of an update, unless it leads back to before a failure.
  */
 export async function makeRoomForBackup(
   step: MachineStep,
-  guest: GuestFacts,
-  storages: readonly StorageFacts[],
+  { storage, purpose }: { readonly storage: string; readonly purpose: CopyPurpose },
+  { guest, storages }: GuestOnNode,
   context: RunContext,
 ): Promise<SkipReason | undefined> {
-  const { storage } = getPlannedBackup(step);
   const row = storages.find((other) => other.node === guest.node && other.storage === storage);
   const tracker = await CopyTracker.open(step.node, context);
-  if (row?.maxProtectedBackups === undefined && findCopyPileUp(tracker.list(), storage) === undefined) return undefined;
+  // A save prevents a loss, so it is made even if it cannot be deleted.
+  const findPileUp = (): SkipReason | undefined => (purpose === 'update' ? findCopyPileUp(tracker.list(), storage) : undefined);
+  if (row?.maxProtectedBackups === undefined && findPileUp() === undefined) return undefined;
   await pruneCopies(tracker, guest, 'backups');
-  const pileUp = findCopyPileUp(tracker.list(), storage);
+  const pileUp = findPileUp();
   if (pileUp !== undefined || row === undefined) return pileUp;
-  const volumes = await listGuestBackups(step, context);
+  const volumes = await listGuestBackups(step, storage, context);
   const shortage = findProtectionShortage(row, guest.kind, volumes);
   const isListed = (name: string | undefined): boolean =>
     volumes.some((other) => other.volume === name && findOwningRun(other) !== undefined);
@@ -80,7 +79,7 @@ export async function makeRoomForBackup(
     .filter((copy) => copy.state === 'kept' && !tracker.isHeld(copy) && tracker.isHistoryComplete(copy) && isListed(copy.name));
   const corrupt = candidates.find(({ name }) => volumes.some(({ volume, isCorrupt }) => volume === name && isCorrupt === true));
   const spare = corrupt ?? candidates.at(-1);
-  if (shortage === undefined || spare === undefined) return shortage;
+  if (shortage === undefined || spare === undefined || purpose !== 'update') return shortage;
   if (
     findProtectionShortage(
       row,
@@ -90,5 +89,5 @@ export async function makeRoomForBackup(
   )
     return shortage;
   await deleteOwnBackup(tracker, spare, { hostShell: getShellOnNodeHostingGuest(step, context).hostShell, storage, volumes });
-  return findProtectionShortage(row, guest.kind, await listGuestBackups(step, context));
+  return findProtectionShortage(row, guest.kind, await listGuestBackups(step, storage, context));
 }

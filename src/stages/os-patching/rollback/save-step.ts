@@ -17,7 +17,7 @@ import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { decideAutomaticSave, getRequestedSaveLimitMs, maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
 import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
-import { isMachineStep, type MachineStep } from '../../../model/plan/step.ts';
+import { isMachineStep, type MachineStep, type StepId } from '../../../model/plan/step.ts';
 import { savedStateLifetimeMs } from '../../../model/records/guest-copy.ts';
 import type { StepCrashRecoveryData } from '../../../model/run/event.ts';
 import { adviseOnFailedSave } from '../../../model/run/guest-rollback.ts';
@@ -30,7 +30,7 @@ import { finishGuestJob } from '../copies/own-snapshots.ts';
 import { readDatabaseActivity } from '../saved-state/database-activity.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
 import { findSavedState } from '../saved-state/retrieval-advice.ts';
-import { readBackupProgress, readSnapshotProgress, startSaveBackup, startSaveSnapshot } from '../copies/make-copy.ts';
+import { readCopyProgress, startCopy, type CopyFailure, type CopyOrder } from '../copies/make-copy.ts';
 import { findGuest, readCurrentCluster } from '../storage/read-pools.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
 import { isRollbackSetByOwnEntry } from './own-entry.ts';
@@ -38,6 +38,13 @@ import { assertRollbackAllowed, createRollbackRefusal, getSnapshotAgeMs } from '
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
+import { findSaveBlocker } from './save-readiness.ts';
+
+declare module '../../../engine/context/per-run-state.ts' {
+  interface PerRunState {
+    saveRefusals?: Map<StepId, CopyFailure | undefined>;
+  }
+}
 
 export function withSaveDecision(shutDown: MachineStepHandler): MachineStepHandler {
   return {
@@ -58,7 +65,8 @@ async function decideSave(step: MachineStep, context: RunContext): Promise<StepC
   const databases = isRollbackSetByOwnEntry(step, context)
     ? 'waived'
     : await readDatabaseActivity(step, getSnapshotAgeMs(step, context) ?? 0, context);
-  const decision = decideAutomaticSave(possible, databases);
+  const blocker = possible.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
+  const decision = decideAutomaticSave(blocker === undefined ? possible : { kind: 'none', why: blocker }, databases);
   if (!decision.allowed) throw createRollbackRefusal(step, decision.why, context);
   return { ...decision.save, isRequired: decision.isRequired };
 }
@@ -101,7 +109,8 @@ export const saveStateHandler = defineGuestJobStep(
       const save = getSave(step, context);
       if (save.kind === 'none' || tool.job.kind === 'working') return;
       if (!(await wrapQueryErrorAsStepNotStarted(prepareGuest(step, tool, context)))) return;
-      await (save.kind === 'snapshot' ? startSaveSnapshot(tool, context) : startSaveBackup(tool, save.storage, context));
+      const refusal = await startCopy(step, toCopyOrder(save, step, tool, context), context);
+      (context.perRun.saveRefusals ??= new Map()).set(step.id, refusal);
     },
     satisfied: probeSave,
     onTimeout: createPauseOnTimeoutHandler(
@@ -130,19 +139,24 @@ async function prepareGuest(step: MachineStep, tool: GuestJobTargetAndState, con
 async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, context: RunContext): Promise<StepProbeResult> {
   const save = getSave(step, context);
   if (save.kind === 'none') return { yes: true, detail: `not saved, because ${save.why}` };
-  const limitMs = getSaveLimitMs(step, context);
-  const progress = await (save.kind === 'snapshot'
-    ? readSnapshotProgress(step, tool, context)
-    : readBackupProgress(step, tool, { storage: save.storage, limitMs }, context));
+  const refusal = context.perRun.saveRefusals?.get(step.id);
+  const progress =
+    refusal === undefined
+      ? await readCopyProgress(step, toCopyOrder(save, step, tool, context), context)
+      : ({ kind: 'failed', failure: refusal } as const);
   switch (progress.kind) {
     case 'absent':
       return { yes: false, evidence: `the ${save.kind} does not exist yet`, again: true };
     case 'working':
       return progress.result;
-    case 'failed':
-      if (save.isRequired) throw createSaveFailure(step, progress.why, context);
-      return { yes: true, detail: `not saved, because ${progress.why}` };
-    case 'saved': {
+    case 'failed': {
+      // The backup may exist, and would be left behind unrecorded.
+      if (progress.failure.code === 'unreadable') return { yes: false, evidence: progress.failure.why };
+      const why = describeSaveFailure(save.kind, progress.failure);
+      if (save.isRequired) throw createSaveFailure(step, why, context);
+      return { yes: true, detail: `not saved, because ${why}` };
+    }
+    case 'made': {
       const { run, lastAtMs } = context.state();
       const retention = { reason: 'saved-state', untilMs: lastAtMs + savedStateLifetimeMs } as const;
       const place =
@@ -152,6 +166,21 @@ async function probeSave(step: MachineStep, tool: GuestJobTargetAndState, contex
       return { yes: true, detail: progress.name };
     }
   }
+}
+
+function toCopyOrder(
+  save: Exclude<RollbackSave, { kind: 'none' }>,
+  step: MachineStep,
+  tool: GuestJobTargetAndState,
+  context: RunContext,
+): CopyOrder {
+  return save.kind === 'snapshot'
+    ? { kind: 'snapshot', purpose: 'saved-state', tool }
+    : { kind: 'backup', purpose: 'saved-state', storage: save.storage, limitMs: getSaveLimitMs(step, context) };
+}
+
+function describeSaveFailure(kind: CopyOrder['kind'], { code, why }: CopyFailure): string {
+  return code === 'failed' ? `its ${kind === 'snapshot' ? 'second snapshot' : 'backup'} failed: ${why}` : why;
 }
 
 function createSaveFailure(step: MachineStep, why: string, context: RunContext): PauseError {

@@ -5,7 +5,6 @@
 import {
   deleteSnapshotArgv,
   isProxrollSnapshot,
-  takeSnapshotArgv,
   getRunSnapshotName,
   guestSnapshotsQuery,
   lacksSnapshotSupport,
@@ -38,6 +37,7 @@ import { keepSnapshotForTpm } from './tpm-snapshot.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { findSnapshotToKeep, keepSnapshot, probeKeptSnapshot } from '../copies/keep-snapshot.ts';
+import { readCopyProgress, startCopy } from '../copies/make-copy.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
 async function listProxrollSnapshots({ hostShell, guest }: GuestJobTargetAndState): Promise<readonly string[]> {
@@ -63,24 +63,15 @@ export const takeSnapshotHandler = defineGuestJobStep(
       const sid = guest === undefined ? '' : getHaServiceId(guest);
       return { managed: resources.some((resource) => resource.sid === sid && resource.requested !== 'ignored') };
     },
-    run: async (_step, tool, context) => {
-      const name = getRunSnapshotName(context.state().run);
-      if (!(await listProxrollSnapshots(tool)).includes(name))
-        await startSystemdJob(tool.hostShell, tool.unit, takeSnapshotArgv(tool.guest, name));
-    },
+    run: async (step, tool, context) => void (await startCopy(step, { kind: 'snapshot', purpose: 'update', tool }, context)),
     satisfied: async (step, tool, context) => {
-      const name = getRunSnapshotName(context.state().run);
-      if (tool.job.kind === 'failed' && lacksSnapshotSpace(tool.job.log)) getGuestsLackingSnapshotSpace(context).add(step.node);
-      if (tool.job.kind === 'failed') throw createSnapshotFailure(step, tool.job.cause, lacksSnapshotSupport(tool.job.log));
-      if (!(await listProxrollSnapshots(tool)).includes(name))
-        return { yes: false, evidence: 'the snapshot does not exist yet', again: true };
-      if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
-      // The job's result is lost, and an unfinished snapshot is listed like any other.
-      const leftovers = await readSnapshotLeftovers(tool, name, 'create');
-      if (leftovers.kind === 'none') return { yes: true, detail: name };
-      const repair = await repairSnapshotLeftovers(step, tool, name, leftovers, context);
-      if (repair === undefined) throw createSnapshotFailure(step, `snapshot ${name} is incomplete`, false);
-      return repair;
+      const progress = await readCopyProgress(step, { kind: 'snapshot', purpose: 'update', tool }, context);
+      if (progress.kind === 'absent') return { yes: false, evidence: 'the snapshot does not exist yet', again: true };
+      if (progress.kind === 'working') return progress.result;
+      if (progress.kind === 'made') return { yes: true, detail: progress.name };
+      const log = tool.job.kind === 'failed' ? tool.job.log : '';
+      if (lacksSnapshotSpace(log)) getGuestsLackingSnapshotSpace(context).add(step.node);
+      throw createSnapshotFailure(step, progress.failure.why, lacksSnapshotSupport(log));
     },
     onTimeout: createPauseOnTimeoutHandler(
       'protect.failed',

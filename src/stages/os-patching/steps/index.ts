@@ -26,6 +26,7 @@ import { defineMachineStep } from '../machine/define-step.ts';
 import { withBaselineOfUpdate } from '../rollback/past-turns.ts';
 import { getSaveLockWaitMs, saveStateHandler, withSaveDecision } from '../rollback/save-step.ts';
 import { withDatabaseBaseline } from '../saved-state/database-activity.ts';
+import { withSaveReadiness, withSaveReadinessBeforeUpdate } from '../rollback/save-readiness.ts';
 
 function onMachine(handler: MachineStepHandler): MachineStepHandler {
   return defineMachineStep(handler.traits, handler);
@@ -38,9 +39,11 @@ const sharedHandlers = {
   ...mapPackageSteps('refresh', (name) => onMachine(packageManagerDrivers[name].steps.refresh)),
   'free-space': freeSpaceHandler,
   fetch: withPoolCheck(onMachine(downloadMachinePackagesHandler)),
-  snapshot: withGuestLockAndSync(withPoolCheck(withDatabaseBaseline(takeSnapshotHandler)), {
-    sync: (_step, context) => Math.min(maxSyncWaitForSnapshotMs, getTimeLeftMs(context) / 4),
-  }),
+  snapshot: withSaveReadinessBeforeUpdate(
+    withGuestLockAndSync(withPoolCheck(withDatabaseBaseline(takeSnapshotHandler)), {
+      sync: (_step, context) => Math.min(maxSyncWaitForSnapshotMs, getTimeLeftMs(context) / 4),
+    }),
+  ),
   vzdump: backUpGuestHandler,
   ...mapPackageSteps('upgrade', (name) => {
     const driver = packageManagerDrivers[name];
@@ -51,9 +54,9 @@ const sharedHandlers = {
   'agent-device': withGuestLock(enableGuestAgentHandler),
   restart: withGuestLock(withHaHandBack(restartMachineHandler)),
   'clean-up': onMachine(cleanUpMachineHandler),
-  'ha-off': withRollbackReadiness(takeOutOfHaHandler),
+  'ha-off': withSaveReadiness(withRollbackReadiness(takeOutOfHaHandler)),
   'ha-on': handBackToHaHandler,
-  'shut-down': withSaveDecision(withRollbackReadiness(withHaFailover(shutDownForRollbackHandler))),
+  'shut-down': withSaveReadiness(withSaveDecision(withRollbackReadiness(withHaFailover(shutDownForRollbackHandler)))),
   'save-state': withGuestLock(withHaFailover(saveStateHandler), getSaveLockWaitMs),
   'roll-back': withGuestLockAndSync(withHaFailover(rollBackGuestHandler), { sync: getRollbackTimeLeftMs }),
   start: withGuestLock(withHaFailover(startAfterRollbackHandler)),

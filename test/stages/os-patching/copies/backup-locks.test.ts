@@ -4,7 +4,7 @@ import type { SystemdJobState } from '../../../../src/stages/debian/systemd-job.
 import { removeBackupLeftovers, waitForOtherTasks } from '../../../../src/stages/os-patching/copies/backup-locks.ts';
 import { BackupTurn } from '../backup/backup-turn.ts';
 
-const wait = ({ step, harness }: BackupTurn) => waitForOtherTasks(step, harness.context);
+const wait = ({ step, harness }: BackupTurn) => waitForOtherTasks(step, 'update', harness.context);
 const startTask = ({ harness: { world } }: BackupTurn, node: string, type: string, id: string) =>
   world.tasks.start(world.node(node), type, id);
 

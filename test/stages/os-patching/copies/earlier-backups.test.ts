@@ -135,7 +135,13 @@ for (const [lastTurnOn, count] of [
   });
 
 async function makeRoom(turn: BackupTurn, storages = valueOrDefault(turn.harness.context.getClusterState().storages, [])): Promise<string> {
-  return (await turn.harness.drive(makeRoomForBackup(turn.step, getGuestFacts(turn), storages, turn.harness.context)))?.why ?? '';
+  return (
+    (
+      await turn.harness.drive(
+        makeRoomForBackup(turn.step, { storage: 'nas', purpose: 'update' }, { guest: getGuestFacts(turn), storages }, turn.harness.context),
+      )
+    )?.why ?? ''
+  );
 }
 
 const [mine, held] = [{ state: 'foreign' }, { heldFor: 'failure' }] as const;

@@ -5,11 +5,11 @@ import { bootIdAndPid1StartTimeQuery } from '../../../../src/clients/linux/os-fa
 import { getHostShell } from '../../../../src/engine/context/run-context.ts';
 import { readGuestJob } from '../../../../src/stages/os-patching/guest-tasks/guest-jobs.ts';
 import {
-  readBackupProgress,
-  readSnapshotProgress,
-  startSaveBackup,
-  startSaveSnapshot,
-  type SaveProgress,
+  readCopyProgress,
+  startCopy,
+  type CopyFailure,
+  type CopyOrder,
+  type CopyProgress,
 } from '../../../../src/stages/os-patching/copies/make-copy.ts';
 import type { GuestTurn } from '../guest-turn.ts';
 import { createStoredGuest, failCommand, type StoredGuestOptions } from '../saved-state/stored-guest.ts';
@@ -29,26 +29,30 @@ class Save {
 
   private constructor(readonly turn: GuestTurn) {}
 
-  async start(kind: 'snapshot' | 'backup'): Promise<void> {
+  async #order(kind: CopyOrder['kind']): Promise<CopyOrder> {
     const { harness } = this.turn;
     const tool = await harness.drive(readGuestJob(this.turn.buildStep('save-state'), harness.context));
-    await harness.drive(kind === 'snapshot' ? startSaveSnapshot(tool, harness.context) : startSaveBackup(tool, 'usb', harness.context));
+    return kind === 'snapshot' ? { kind, purpose: 'saved-state', tool } : { kind, purpose: 'saved-state', storage: 'usb', limitMs };
   }
 
-  async read(kind: 'snapshot' | 'backup', afterMs = 0): Promise<SaveProgress> {
+  async start(kind: CopyOrder['kind']): Promise<CopyFailure | undefined> {
+    const { harness } = this.turn;
+    return harness.drive(startCopy(this.turn.buildStep('save-state'), await this.#order(kind), harness.context));
+  }
+
+  /** Returns the progress without the storage's listing. */
+  async read(kind: CopyOrder['kind'], afterMs = 0): Promise<CopyProgress> {
     const [{ harness }, step] = [this.turn, this.turn.buildStep('save-state')];
     await harness.advance(afterMs);
-    const tool = await harness.drive(readGuestJob(step, harness.context));
-    return harness.drive(
-      kind === 'snapshot'
-        ? readSnapshotProgress(step, tool, harness.context)
-        : readBackupProgress(step, tool, { storage: 'usb', limitMs }, harness.context),
-    );
+    const progress = await harness.drive(readCopyProgress(step, await this.#order(kind), harness.context));
+    if (progress.kind === 'working') return progress;
+    const { existing: _existing, ...rest } = progress;
+    return rest;
   }
 
-  async readFailure(kind: 'snapshot' | 'backup', afterMs: number): Promise<string> {
+  async readFailure(kind: CopyOrder['kind'], afterMs: number): Promise<string> {
     const progress = await this.read(kind, afterMs);
-    return progress.kind === 'failed' ? progress.why : assert.fail(JSON.stringify(progress));
+    return progress.kind === 'failed' ? `${progress.failure.code}: ${progress.failure.why}` : assert.fail(JSON.stringify(progress));
   }
 }
 
@@ -56,7 +60,7 @@ test('takes the second snapshot once', async () => {
   const save = await Save.create();
   assert.deepEqual(await save.read('snapshot'), { kind: 'absent' });
   await save.start('snapshot');
-  assert.deepEqual(await save.read('snapshot', 60_000), { kind: 'saved', name: savedName });
+  assert.deepEqual(await save.read('snapshot', 60_000), { kind: 'made', name: savedName });
   await save.start('snapshot');
   assert.deepEqual([save.turn.guest.snapshots, save.turn.harness.countCommands(/systemd-run.* snapshot 120/)], [[savedName], 1]);
 });
@@ -64,7 +68,7 @@ test('takes the second snapshot once', async () => {
 test('reports a snapshot that Proxmox VE has refused', async () => {
   const save = await Save.create({ guestYaml: 'status: stopped, without-snapshots: true' });
   await save.start('snapshot');
-  assert.match(await save.readFailure('snapshot', 60_000), /^its second snapshot failed: .*not available/);
+  assert.match(await save.readFailure('snapshot', 60_000), /^failed: .*not available/);
 });
 
 test('removes an unfinished snapshot and its lock, and leaves the guest stopped', async () => {
@@ -86,7 +90,7 @@ test('does not take an unfinished snapshot for a save if another task has locked
   await save.start('snapshot');
   await save.turn.harness.advance(60_000);
   save.turn.guest.lock = 'migrate';
-  assert.equal(await save.readFailure('snapshot', 0), `snapshot ${savedName} is incomplete`);
+  assert.equal(await save.readFailure('snapshot', 0), `incomplete: snapshot ${savedName} is incomplete`);
   assert.equal(save.turn.guest.lock, 'migrate');
 });
 
@@ -106,21 +110,21 @@ test('makes one protected backup, and finds it again after its unit is gone', as
     [true],
   );
   assert.match(backups[0]?.notes ?? '', /rollback/);
-  assert.deepEqual(progress, { kind: 'saved', name: harness.world.backups.getVolid(backups[0] ?? assert.fail()) });
+  assert.deepEqual(progress, { kind: 'made', name: harness.world.backups.getVolid(backups[0] ?? assert.fail()) });
   const changes = harness.changingCommands.length;
-  assert.deepEqual([await save.read('backup', limitMs), harness.changingCommands.length], [progress, changes]);
+  assert.deepEqual([await save.read('backup', limitMs), harness.changingCommands.length], [{ ...progress, isFoundAgain: true }, changes]);
 });
 
-for (const [title, fields] of [
-  ['another run', { notes: 'before the updates of proxroll run 20260215-0400-0001' }],
-  ['this run that has failed its verification', { isCorrupt: true }],
+for (const [title, fields, failure] of [
+  ['another run', { notes: 'before the updates of proxroll run 20260215-0400-0001' }, /^missing: storage usb lists no new backup/],
+  ['this run that has failed its verification', { isCorrupt: true }, /^corrupt: usb:.* has failed verification$/],
 ] as const)
   test(`does not take the backup of ${title} for a save`, async () => {
     const save = await Save.create();
     await save.start('backup');
     await save.turn.harness.advance(120_000);
     Object.assign(save.turn.harness.world.backups.listOn('usb', 'pve2')[0] ?? assert.fail(), fields);
-    assert.equal(await save.readFailure('backup', 0), 'storage usb lists no new backup of it');
+    assert.match(await save.readFailure('backup', 0), failure);
     assert.deepEqual(await save.read('backup'), { kind: 'absent' });
   });
 
@@ -130,7 +134,7 @@ test('stops a backup at its limit, and not before', async () => {
   await save.start('backup');
   assert.deepEqual([await save.read('backup', 500_000), await save.read('backup', 30_000)], [backupIsRunning, backupIsRunning]);
   assert.deepEqual(await save.read('backup', 80_000), backupIsRunning);
-  assert.match(await save.readFailure('backup', 30_000), /^its backup did not finish within 10 ?m/);
+  assert.match(await save.readFailure('backup', 30_000), /^too-slow: its backup did not finish within 10 ?m/);
   assert.equal(save.turn.guest.lock, undefined);
 });
 
@@ -139,7 +143,7 @@ test('gives the cause of a failed backup, although its storage cannot be read', 
   save.turn.guest.backupFaults.push('fails');
   await save.start('backup');
   failCommand(save.turn, 'usb');
-  assert.match(await save.readFailure('backup', 120_000), /^its backup failed: job failed with err -5 - Input\/output error$/);
+  assert.match(await save.readFailure('backup', 120_000), /^failed: job failed with err -5 - Input\/output error$/);
 });
 
 test('removes the lock of a killed backup before it reports the failure', async () => {
@@ -150,14 +154,24 @@ test('removes the lock of a killed backup before it reports the failure', async 
     kind: 'working',
     result: { yes: false, evidence: 'pve2 is cleaning up after the backup' },
   });
-  assert.match(await save.readFailure('backup', 30_000), /^its backup failed: (?!undefined)/);
+  assert.match(await save.readFailure('backup', 30_000), /^failed: (?!undefined)/);
   assert.equal(save.turn.guest.lock, undefined);
 });
 
-test('says so if another backup has the node', async () => {
+test('waits for a short backup of another guest', async () => {
   const save = await Save.create();
-  const { world } = save.turn.harness;
-  world.tasks.start(world.node('pve2'), 'vzdump', '121');
+  const { harness } = save.turn;
+  const task = harness.world.tasks.start(harness.world.node('pve2'), 'vzdump', '121');
+  harness.after(120_000, () => harness.world.tasks.end(task, 'OK'));
   await save.start('backup');
-  assert.equal(await save.readFailure('backup', 300_000), 'another backup is running on pve2');
+  assert.equal((await save.read('backup', 120_000)).kind, 'made');
+});
+
+test('gives up after five minutes if another backup has the node', async () => {
+  const save = await Save.create();
+  const { harness } = save.turn;
+  harness.world.tasks.start(harness.world.node('pve2'), 'vzdump', '121');
+  const startMs = harness.elapsedMs;
+  assert.equal((await save.start('backup'))?.why, 'another backup on pve2 is still running');
+  assert.deepEqual([Math.round((harness.elapsedMs - startMs) / 60_000), harness.countCommands(/vzdump 120/)], [5, 0]);
 });

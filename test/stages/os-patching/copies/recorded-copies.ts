@@ -67,7 +67,7 @@ export async function listBackups({ harness, step }: BackupTurn): Promise<Listed
   return {
     hostShell: getHostShell(harness.context, 'pve2'),
     storage: 'nas',
-    volumes: await harness.drive(listGuestBackups(step, harness.context)),
+    volumes: await harness.drive(listGuestBackups(step, 'nas', harness.context)),
   };
 }
 

@@ -161,7 +161,7 @@ const failBackup = ({ guest }: GuestTurn) => guest.backupFaults.push('vanishes')
 
 test('goes on after the failure of a save that is not required', async () => {
   const save = await SaveStep.begin({ ...inBackup, isRequired: false }, {}, failBackup);
-  assert.deepEqual(await save.finish(), { yes: true, detail: 'not saved, because storage usb lists no new backup of it' });
+  assert.deepEqual(await save.finish(), { yes: true, detail: 'not saved, because storage usb lists no new backup of the guest' });
 });
 
 for (const [title, decision] of [
