@@ -69,6 +69,10 @@ export function readSnapshotDemand(vmid: number, configured: ConfiguredWorld): '
   return snapshot === 'if-possible' || readBackupStorage(vmid, configured) !== undefined ? 'if-possible' : 'required';
 }
 
+export function isRollbackLeftToOwner(vmid: number, configured: ConfiguredWorld): boolean {
+  return readProtectionSetting(vmid, 'snapshot', configured).every((value) => value === 'keep' || value === false);
+}
+
 export function readBackupStorage(vmid: number, configured: ConfiguredWorld): string | undefined {
   const [storage] = readProtectionSetting(vmid, 'backup', configured);
   return typeof storage === 'string' ? storage : undefined;

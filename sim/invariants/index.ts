@@ -48,6 +48,7 @@ import { checkDisksKept, checkPoolsNotFilled } from './disks.ts';
 import { checkHaRollbacks } from './ha-rollbacks.ts';
 import { checkSnapshotLeftoversReported } from './snapshots.ts';
 import { checkNoFailedKernelBooted } from './bad-updates.ts';
+import { checkTwinsSpared } from './broken-twins.ts';
 import { checkNoRejectedVersionInstalled } from './rejected-versions.ts';
 import { checkKernelWaitsKept } from './kernel-waits.ts';
 import { checkNoGuestSentToBrokenNode } from './returns.ts';
@@ -122,6 +123,11 @@ export const invariants: readonly Invariant[] = [
   { number: 44, name: 'no snapshot of the run and no lock of one is left unreported', findViolation: checkSnapshotLeftoversReported },
   { number: 87, name: 'an HA guest is rolled back outside HA, and is handed back', findViolation: checkHaRollbacks },
   { number: 45, name: 'no machine gets a rejected version, or its turn fails', findViolation: checkNoRejectedVersionInstalled },
+  {
+    number: 110,
+    name: 'no guest without automatic rollback gets the update that has just broken its twin',
+    findViolation: checkTwinsSpared,
+  },
   { number: 46, name: 'no node boots a kernel that has failed on another', findViolation: checkNoFailedKernelBooted },
   { number: 47, name: 'no vote is cut off by stopping its router', findViolation: checkVotesStayRouted },
   { number: 48, name: "the run's writes fill no pool that had room", findViolation: checkPoolsNotFilled },

@@ -25,6 +25,11 @@ export function formatRequestedReason(run: string, isLeftInstalled: boolean): st
   return `${formatAutomaticReason(run, isLeftInstalled, undefined)}${requestLabel}`;
 }
 
+/** @param run - The first run that the rollback has undone. */
+export function formatOutsideReason(run: string): string {
+  return `the guest was rolled back in Proxmox VE to before run ${run}${requestLabel}`;
+}
+
 export function fromStoredRejection(stored: Rejection): Rejection {
   if (stored.automatic !== true) return stored;
   const hasInstallFailed = [failedPackageLabel, failedInstallLabel].some((label) => stored.reason.includes(label));

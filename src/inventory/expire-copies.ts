@@ -24,6 +24,7 @@ import {
   mayDeleteCopiesOf,
   type ShortageCache,
 } from '../stages/os-patching/copies/expire-copies.ts';
+import { storeOutsideRollbacks } from '../stages/os-patching/rollback/outside-rollbacks.ts';
 import { findGuest } from '../stages/os-patching/storage/read-pools.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import { readGuestAndHaState } from '../stages/pve/discovery/guests/observe-guests.ts';
@@ -34,7 +35,9 @@ import { createEndedRunContext } from './problems/ended-run-context.ts';
 export async function expireCopiesIfDue(runtime: Runtime, isServiceActive: () => Promise<boolean>): Promise<void> {
   if (!(await isExpiryDue(runtime)) || (await isServiceActive())) return;
   const cluster = await tryRead(() => discoverCluster(runtime));
-  if (cluster.known) await expireCopiesBetweenRuns(runtime, cluster.value, isServiceActive);
+  if (!cluster.known) return;
+  await storeOutsideRollbacks(runtime.ports, cluster.value);
+  await expireCopiesBetweenRuns(runtime, cluster.value, isServiceActive);
 }
 
 async function isExpiryDue({ ports: { store, shell, clock }, config }: Runtime): Promise<boolean> {

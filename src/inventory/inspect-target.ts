@@ -187,7 +187,7 @@ async function inspectGuestOrMachine(
   const hostShell = { shell: runtime.ports.shell, host };
   // The records may be older than the refresh, whose error the row shows anyway.
   const inspection = await inspectMachineOrSkip(target.machine, cluster, { ...context.history, records: [] }, runtime);
-  const machine = withRestartRisks(target.machine, inspection, cluster, runtime.config);
+  const machine = withRestartRisks(target.machine, inspection, cluster, runtime.config, context.history);
   const { system, observed } = inspection;
   const driver = (system && findDriverForSystem(system)) ?? packageManagerDrivers.apt;
   // The machine has to be inspected before its package lists are refreshed, because only the inspection shows whether proxroll may use its

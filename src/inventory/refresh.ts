@@ -70,7 +70,7 @@ export async function collectInventory(
     cluster,
     fetchLists,
     fetchChangelogs: fetchLists,
-    history: await readPatchHistory(runtime.ports.store, cluster),
+    history: await readPatchHistory(runtime.ports, cluster),
     distroInfo: await readDistroInfo(runtime, cluster),
   };
   const slots = createSemaphore(maxConcurrentInspections);

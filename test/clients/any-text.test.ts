@@ -149,6 +149,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   containerFactsQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],
   guestSnapshotStateQuery: () => ['pve1', guest],
+  snapshotTreeQuery: () => ['pve1', guest],
   containerFeaturesQuery: () => ['pve1', 120],
   zfsDataSizeQuery: () => ['one'],
   writtenDatabaseFilesQuery: () => [['/'], 5],

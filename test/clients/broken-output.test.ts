@@ -72,6 +72,7 @@ const mayBeSilent = new Set([
     'arpTableQuery',
     'taskHistoryQuery',
     'guestPowerTasksQuery',
+    'snapshotTasksQuery',
     'ipv6NeighboursQuery',
     'requiredMountsQuery',
     'diskUuidsQuery',

@@ -309,6 +309,7 @@ const wordless = new Set([
     'containerFeaturesQuery',
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
+    'snapshotTreeQuery',
     'snapshotSupportQuery',
   ],
   ...[

@@ -1,5 +1,6 @@
 /** Planted bugs that let a bad version spread. */
 import type { Ports } from '../../src/ports/ports.ts';
+import type { Host, Shell } from '../../src/ports/shell.ts';
 import type { PlantedBug } from './bugs.ts';
 import { withRewrittenOutput, withShell } from './ports.ts';
 
@@ -22,6 +23,8 @@ machines: { 192.0.2.6: { name: media, pending: [{ name: curl, from: 8.14.1-2, to
 rejections: [{ package: curl, version: 8.14.1-3 }]
 config: { machines: { media: { kind: linux, host: 192.0.2.6, update: update } } }`;
 }
+
+const brokenDatabase = "{ pending: [{ name: mariadb, from: '1', to: 1.77.1 }], services: [db.service], loses-services: [db.service] }";
 
 const twoNodesDue = 'world: three-nodes\ndue: [pve2, pve3]\n';
 
@@ -108,6 +111,24 @@ guests:
 config: { guests: { patch: { 120: { name: shop, snapshot: true, reboot: always } } } }`,
     hours: 8 * 24,
     ports: withMisread(/"1\.77\./g, '"1.76.'),
+  },
+  {
+    invariant: 110,
+    bug: "the version that a broken guest's twin is offered is misread",
+    scenario: `world: three-nodes
+due: []
+guests:
+  120: { kind: lxc, name: db1, on: pve3, inside: ${brokenDatabase} }
+  121: { kind: lxc, name: db2, on: pve3, inside: ${brokenDatabase} }
+config: { guests: { patch: { 120: { name: db1, reboot: always }, 121: { name: db2, reboot: always } } } }`,
+    ports: (real) => {
+      const misread = withMisread(/1\.77\.1/g, '1.76.1')(real).shell;
+      const choose = ({ through }: Host): Shell => (through?.vmid === 121 ? misread : real.shell);
+      return {
+        ...real,
+        shell: { ...misread, run: (host, one) => choose(host).run(host, one), runAll: (host, all) => choose(host).runAll(host, all) },
+      };
+    },
   },
   {
     invariant: 77,

@@ -13,6 +13,7 @@ import { ignoreDiskFullError, type StateStore } from '../../ports/store.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import type { CliActions } from '../interfaces.ts';
 import { omitDeletedCopies } from '../../inventory/problems/existing-copies.ts';
+import { storeOutsideRollbacks } from '../../stages/os-patching/rollback/outside-rollbacks.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
@@ -71,6 +72,7 @@ export function createInventoryActions(
   const refresh = async (): Promise<string | undefined> => {
     const cluster = await discoverCluster(runtime);
     const { inventory, reason, paused } = await collect(cluster);
+    await storeOutsideRollbacks(runtime.ports, cluster);
     await recheckUpdatedMachines(runtime, cluster);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);

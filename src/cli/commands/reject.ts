@@ -82,7 +82,13 @@ async function list(session: CliSession, { machine, json }: RejectOptions): Prom
   const rejections = all.filter((rejection) => machine === undefined || (rejection.machine ?? machine) === machine);
   if (json) session.printJson(rejectionListOutput, { rejections });
   else if (rejections.length === 0) session.print('No version is rejected.');
-  else session.print([...formatRejectionTable(rejections, session.textOptions().width), '', `To lift one: ${liftUsage}`].join('\n'));
+  else {
+    const table = formatRejectionTable(rejections, session.textOptions().width);
+    const blame = cmd`proxroll reject PACKAGE VERSION --machine ${machine ?? 'VMID'}`;
+    const hasSuspects = rejections.filter(({ automatic }) => automatic === true).length > 1;
+    const naming = hasSuspects ? ['To name the bad package, which releases the rest of its update:', `    ${blame}`] : [];
+    session.print([...table, '', ...naming, `To lift one: ${liftUsage}`].join('\n'));
+  }
 }
 
 const liftUsage = cmd`proxroll reject --lift PACKAGE [VERSION]`;
@@ -90,15 +96,20 @@ const liftUsage = cmd`proxroll reject --lift PACKAGE [VERSION]`;
 async function reject(session: CliSession, target: RejectionTarget, options: RejectOptions): Promise<void> {
   const { machine, unlisted, json } = options;
   const actions = await session.connect();
-  const others = (await actions.listRejections()).filter(
-    (other) => other.package === target.package && (other.machine === undefined || other.machine === machine),
-  );
+  const all = await actions.listRejections();
+  const others = all.filter((other) => other.package === target.package && (other.machine === undefined || other.machine === machine));
   const request = { ...target, ...omitUndefined({ machine }) };
   const { machines, unread } = await actions.surveyVersions(request);
+  // A suspect can still be named as the culprit when a newer version has replaced it in the package lists.
+  const suspects = all.flatMap((other) =>
+    other.automatic === true && other.package === target.package && (machine ?? other.machine) === other.machine
+      ? { machine: other.machine ?? '', isNode: false, installed: [], offered: [other.version] }
+      : [],
+  );
   const assessment = assessRejection(
     target.version,
     others.map(({ version }) => version).filter((version) => version !== target.version),
-    machines,
+    [...machines, ...suspects],
   );
   if (assessment.kind !== 'matched' && unlisted !== true) throw createNoMatchError(target, assessment, unread);
   const reason = toSingleLine(redactLikelySecrets(options.reason ?? ''), maxRejectionReasonLength);

@@ -174,6 +174,8 @@ export interface MachinePatchStage {
   recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryProbeTarget | undefined;
   /** Deletes the packages that were downloaded for a machine whose upgrade is verified. */
   deleteDownloads?(machine: string, context: RunContext): Promise<void>;
+  /** Stores what a person has done to the machines since the last run, before this one removes its traces. */
+  readonly noteOutsideChanges?: (context: RunContext) => Promise<void>;
   /** Removes what is no longer needed once the final health check is over. */
   readonly cleanUpAfterRun?: (unhealthy: readonly HealthProblem[], context: RunContext) => Promise<void>;
   /** Returns additional notes for the user about a machine that failed at this step. */

@@ -17,10 +17,14 @@ import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from '../context/planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
-import { executeTurnStep, skipDeletedGuests } from './skipped-turns.ts';
+import { endSkippedTurn, executeTurnStep, skipDeletedGuests } from './skipped-turns.ts';
 import { endSuccessfulTurn, executeUndoSteps, hasMachineUndoStarted, isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import {
+  getStepStatus,
+  hasMachineChanged,
   isRestartStep,
+  isStepOfKind,
+  isUpgradeStep,
   isUnverifiedSinceSnapshot,
   mustFinishBeforePause,
   wasVerifiedWithoutRestart,
@@ -33,12 +37,8 @@ import { insertBaselineBeforeHooks } from '../hooks/baseline-before-hooks.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import { endTurnDisruptions } from '../disruptions/disruptions.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
-import {
-  countsTowardsFailureLimit,
-  findVersionsAtFailureLimit,
-  getFailureLimit,
-  getVersionKey,
-} from '../../gates/failure-limits/failure-limit.ts';
+import { getVersionKey } from '../../model/packages/suspect-update.ts';
+import { countsTowardsFailureLimit, findVersionsAtFailureLimit, getFailureLimit } from '../../gates/failure-limits/failure-limit.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { readRecordsBeforeRun } from '../records/record-store.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
@@ -53,7 +53,7 @@ import { prefixCause, toNoteFields, type Cause } from '../../model/run/cause.ts'
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { buildWaveName, hasWave, parseWaveName } from '../journal/turn-waves.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
-import { findSuspectUpdateCause } from './suspect-turns.ts';
+import { findSuspectRestartRisk, findSuspectUpdateCause, mustAwaitVerdict } from './suspect-turns.ts';
 
 /**
  * Each stage has two phases, one before and one after the nodes are patched. The first phase upgrades only those guests that their node's
@@ -109,7 +109,7 @@ export async function patchStageMachines(stage: MachinePatchStage, context: RunC
     const next = found !== undefined && !mustWait && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
     const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
     const suspicion =
-      next === undefined || hasTurnBegun(next.node, context) ? undefined : findSuspectUpdateCause(next, listCounted(), context.state());
+      next === undefined || hasTurnBegun(next.node, context) ? undefined : findSuspectUpdateCause(next, records, context.state());
     if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, { failed: true }, context);
     else if (next !== undefined && suspicion !== undefined)
       await skipMachine(next, suspicion, { isSkippedForFault: true, isCutShort: true }, context);
@@ -162,6 +162,7 @@ async function mustWaitForOthers(
   context: RunContext,
 ): Promise<boolean> {
   if (running.length === 0 || hasMachineUndoStarted(next.node, context)) return false;
+  if (!hasTurnBegun(next.node, context) && mustAwaitVerdict(next, running, context.state())) return true;
   return (
     (await runOrReturnSkipReason(next.node, context.runtime, () => stage.mustWaitForOthers?.(next, running, context) ?? false)) !== false
   );
@@ -391,6 +392,12 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
     for (const step of steps) {
       const pastRestart = await findPastRestart(step, context);
       if (isRestartStep(step) && pastRestart === undefined) release = await restarts.acquire(step.node);
+      if (pastRestart === undefined && (await avoidSuspectUpdate(step, context))) {
+        if (isMachineFinishedOrSkipped(step.node, context)) return;
+        release?.();
+        release = undefined;
+        continue;
+      }
       const repeated = listStepsToRepeatBefore(step, context);
       if (repeated.length > 0) await context.record({ type: 'steps.planned', wave: buildWaveName('again', step.node), steps: repeated });
       for (const due of [...repeated, step]) {
@@ -404,4 +411,29 @@ async function runSteps(steps: readonly MachineStep[], { restarts, backups }: St
   } finally {
     release?.();
   }
+}
+
+/**
+ * Another machine may have broken during this one's backup, or while it waited for its restart. An unchanged machine is then skipped, and
+ * an upgraded one is verified without its restart.
+ *
+ * @returns True if the step must be left out.
+ */
+async function avoidSuspectUpdate(step: MachineStep, context: RunContext): Promise<boolean> {
+  if (!isUpgradeStep(step) && !isRestartStep(step)) return false;
+  const records = await readRecordsBeforeRun(context);
+  const [{ node }, state] = [step, context.state()];
+  const turn = findMachinePlan(node, state);
+  if (turn === undefined || getStepStatus(step, state) !== 'waiting') return false;
+  const { rest } = getMachinePatchSteps(node, state);
+  if (isRestartStep(step)) {
+    if (findSuspectRestartRisk(turn, records, state) === undefined) return false;
+    await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps: rest.filter((one) => !isRestartStep(one)) });
+    return true;
+  }
+  const cause = hasMachineChanged(node, state) ? undefined : findSuspectUpdateCause(turn, records, state);
+  if (cause === undefined) return false;
+  for (const drop of rest.filter((one) => isStepOfKind(one, 'drop-snapshot'))) await executeTurnStep(drop, context);
+  if (!isMachineFinishedOrSkipped(node, context)) await endSkippedTurn(step, prefixCause('not updated, because ', cause), context);
+  return true;
 }

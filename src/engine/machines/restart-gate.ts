@@ -8,11 +8,19 @@ import type { MachinePatchStage } from '../context/runtime.ts';
 import { runOrReturnSkipReason } from '../errors/failures.ts';
 import { waitForDuration } from '../waiting/wait.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { readRecordsBeforeRun } from '../records/record-store.ts';
+import { findSuspectRestartRisk } from './suspect-turns.ts';
 
 /** An upgrade may restart the guest agent or sshd. */
 const retryAfterMs = 20_000;
 
-export async function readRestartRisks(
+/** Includes what this run has learned from other machines, which is asked only right before a restart. */
+export async function readRestartRisks(turn: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<readonly Finding[]> {
+  const risks = await readRisksOfStage(turn, stage, context);
+  return risks.concat(findSuspectRestartRisk(turn, await readRecordsBeforeRun(context), context.state()) ?? []);
+}
+
+async function readRisksOfStage(
   { node, restartRisks, steps: [step] }: MachinePlan,
   stage: MachinePatchStage,
   context: RunContext,
@@ -25,10 +33,10 @@ export async function readRestartRisks(
 
 /** Returns whether the machine may restart now. If it may, the owner is warned of what will not come back by itself. */
 export async function passRestartGate(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
-  let risks = await readRestartRisks(machinePlan, stage, context);
+  let risks = await readRisksOfStage(machinePlan, stage, context);
   if (risks.some(({ severity }) => severity === 'unknown')) {
     await waitForDuration(retryAfterMs, context);
-    risks = await readRestartRisks(machinePlan, stage, context);
+    risks = await readRisksOfStage(machinePlan, stage, context);
   }
   if (risks.some(isBlockingFinding)) return false;
   await warnOfRestartRisks(risks, context);

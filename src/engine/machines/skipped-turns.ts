@@ -43,7 +43,7 @@ function describeSkip({ code, draft }: GuestSkippedError, context: RunContext): 
   return { code, headline, evidence, advice };
 }
 
-async function endSkippedTurn(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
+export async function endSkippedTurn(step: MachineStep, cause: Cause, context: RunContext): Promise<void> {
   const { node } = step;
   // A server has been taken out of service for a backup that freezes it.
   await revertChangesOfMachine(node, context);

@@ -1,32 +1,72 @@
-/** Keeps what a run has just rolled back in one guest from those that it could not roll back. The next plan leaves out only the suspects. */
-import { getVersionKey } from '../../gates/failure-limits/failure-limit.ts';
-import { describeSuspectUpdates } from '../../model/packages/suspect-update.ts';
-import type { MachinePlan } from '../../model/plan/plan.ts';
+/** Keeps what has broken a machine in this run from those without automatic rollback, by the rule that the next plan will apply. */
+import { wasDamagedBefore } from '../../gates/failure-limits/failed-updates.ts';
+import { describeSuspectRestart, listHeldSuspects, toSuspicions, type Suspicion } from '../../gates/failure-limits/suspect-versions.ts';
+import { describeSuspectUpdates, getVersionKey, type SuspectUpdate } from '../../model/packages/suspect-update.ts';
+import { hasAutomaticRollback, type MachinePlan } from '../../model/plan/plan.ts';
 import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { Cause } from '../../model/run/cause.ts';
+import type { Finding } from '../../model/run/finding.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { judgeTurn } from '../outcome/turn-result.ts';
-import { listPasses } from '../records/harmful-update.ts';
-import { findMachinePlan } from '../turns/turn-updates.ts';
+import { findWave } from '../journal/turn-waves.ts';
+import { findBlamedVersions, listPasses } from '../records/harmful-update.ts';
+import { getInstalledPackages } from '../turns/machine-changes.ts';
+import { isStepOfKind } from '../turns/turn-progress.ts';
+import { findInstallFailure, listSuspectedUpdates, listTurnUpdates } from '../turns/turn-updates.ts';
 
-/** @param failed - The machines whose failure is news about their updates. */
-export function findSuspectUpdateCause({ steps, set }: MachinePlan, failed: readonly string[], state: RunState): Cause | undefined {
-  if (set === undefined || steps.some(({ rollbackMode }) => rollbackMode === 'automatic')) return undefined;
-  const suspects = failed
-    .filter((machine) => judgeTurn(machine, state) === 'rolled-back')
-    .flatMap((machine) => {
-      const versions = findMachinePlan(machine, state)?.set?.changes.map(getVersionKey) ?? [];
-      const passed = [...listPasses(versions, state).values()].flat();
-      const open = new Set(versions.filter((version) => !passed.includes(version)));
-      return set.changes
-        .filter((change) => change.from !== undefined && open.has(getVersionKey(change)))
-        .map(({ name, to }) => ({ name, to, brokenMachines: [machine] }));
-    });
+/** The next plan leaves out only the suspects, but this one cannot be changed any more. */
+export function findSuspectUpdateCause(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Cause | undefined {
+  const suspects = listSuspectsOfTurn(turn, records, state);
   if (suspects.length === 0) return undefined;
   return {
     code: 'turn.skipped',
     headline: `it has no automatic rollback, and ${describeSuspectUpdates(suspects).join(', and ')}`,
     advice: rich`to install its other updates before the next run: ${cmd`proxroll ${formatCommandWithScope('run', state)}`}`,
   };
+}
+
+/** A machine that has already installed a suspect goes on with the old code, which is known to work. */
+export function findSuspectRestartRisk(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): Finding | undefined {
+  return describeSuspectRestart(turn.node, listSuspectsOfTurn(turn, records, state));
+}
+
+/** Two machines that try a version at the same time would both break, so one without automatic rollback waits for the other's verdict. */
+export function mustAwaitVerdict(next: MachinePlan, running: readonly MachinePlan[], state: RunState): boolean {
+  if (hasAutomaticRollback(next)) return false;
+  const onTrial = new Set(running.flatMap(listUpgradedVersions));
+  const untried = new Set(listUpgradedVersions(next).filter((version) => onTrial.has(version)));
+  for (const turn of state.plan?.machines ?? []) {
+    if (untried.size === 0) return false;
+    if (!running.some(({ node }) => node === turn.node))
+      for (const change of getInstalledPackages(turn.node, state).set.changes) untried.delete(getVersionKey(change));
+  }
+  return untried.size > 0;
+}
+
+function listUpgradedVersions({ set }: MachinePlan): readonly string[] {
+  return (set?.changes ?? []).filter(({ from }) => from !== undefined).map(getVersionKey);
+}
+
+function listSuspectsOfTurn(turn: MachinePlan, records: readonly MachineRecord[], state: RunState): readonly SuspectUpdate[] {
+  if (hasAutomaticRollback(turn)) return [];
+  return listHeldSuspects(listTurnUpdates(turn), turn.node, listSuspicionsOfRun(records, state), state.lastAtMs);
+}
+
+function listSuspicionsOfRun(records: readonly MachineRecord[], state: RunState): readonly Suspicion[] {
+  const ended = new Map(state.nodesDone.map(({ node, failed }) => [node, failed === true]));
+  const undone = new Set(state.waves.flatMap(({ failed, steps }) => (failed === undefined ? [] : (steps[0]?.node ?? []))));
+  return (state.plan?.machines ?? []).flatMap((turn) => {
+    const { node } = turn;
+    if (!(ended.get(node) ?? undone.has(node))) return [];
+    const isRolledBack = findWave(state, 'undo', node)?.steps.some((step) => isStepOfKind(step, 'roll-back')) === true;
+    // A guest whose rollback is still in progress is known to be broken too.
+    const versions = ended.has(node)
+      ? (findBlamedVersions(node, wasDamagedBefore(state.run, findMachineRecord(records, node)), state) ?? [])
+      : (isRolledBack ? listSuspectedUpdates(turn, state) : []).map(getVersionKey);
+    if (versions.length === 0) return [];
+    const passed = new Set([...listPasses(versions, state).values()].flat());
+    const hasInstallationFailed = isRolledBack && findInstallFailure(turn, state, undefined) !== undefined;
+    return toSuspicions(node, { versions, atMs: state.lastAtMs, hasInstallationFailed }, passed);
+  });
 }

@@ -7,7 +7,7 @@ import { matchRecordsToGuests } from './match-cluster.ts';
 import { addCopiesOfRun, forgetForeignCopies, listCopiesBeforeTurn, releaseCopies } from './run-copies.ts';
 import { updateDoubt, updateFailedRollback, updateFaults } from './run-faults.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
-import { updateHarmfulUpdate } from './harmful-update.ts';
+import { updateHarmfulUpdate, updateVersionsAwaitingRestart } from './harmful-update.ts';
 import { updateUnrelatedDamage } from './unrelated-damage.ts';
 import { getStepRecoveryData, isRunOver, type RunState } from '../journal/run-state.ts';
 import { listTurnSteps } from '../turns/turn-progress.ts';
@@ -29,6 +29,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateLastTurn,
   updatePatchDates,
   updateHarmfulUpdate,
+  updateVersionsAwaitingRestart,
   updateUnrelatedDamage,
   forgetUndoneRuns,
   addTakenBackWork,

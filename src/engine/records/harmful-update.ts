@@ -1,23 +1,35 @@
-/** Remembers the update that has broken a machine, and which of its versions have worked on others. */
-import { getVersionKey } from '../../gates/failure-limits/failure-limit.ts';
+/** Remembers the update that has broken a machine, which of its versions have worked on others, and which are not in use yet. */
+import { wasDamagedBefore } from '../../gates/failure-limits/failed-updates.ts';
+import { getVersionKey } from '../../model/packages/suspect-update.ts';
+import { hasAutomaticRollback } from '../../model/plan/plan.ts';
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
+import type { CauseCode } from '../../model/run/cause.ts';
+import { listRemainingCauses } from '../../model/run/event.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
-import { wasRolledBack } from '../turns/machine-changes.ts';
+import { getInstalledPackages, wasRolledBack } from '../turns/machine-changes.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
+
+type HarmfulUpdate = NonNullable<MachineRecord['harmfulUpdate']>;
 
 /** @param record - It has the run's turn, but still the problems from before the run. */
 export function updateHarmfulUpdate(record: MachineRecord, state: RunState): MachineRecord {
-  const { harmfulUpdate: earlier } = record;
-  const wasDamaged = findDamagingTurn(record) !== undefined;
-  const harmful =
-    findHarmfulUpdate(record, wasDamaged, state) ?? (earlier && { ...earlier, isInstalled: earlier.isInstalled && wasDamaged });
-  if (harmful === undefined) return record;
+  const { title, lastTurn, includedTurns, harmfulUpdate: earlier } = record;
+  const isNewTurn = lastTurn?.run === state.run && includedTurns?.[state.run] === undefined;
+  const versions = isNewTurn ? findBlamedVersions(title, wasDamagedBefore(state.run, record), state) : undefined;
+  if (versions !== undefined)
+    return withHarmfulUpdate(record, { versions, isInstalled: lastTurn?.result === 'damaged', atMs: state.lastAtMs }, state);
+  if (earlier === undefined) return record;
+  return withHarmfulUpdate(record, { ...earlier, isInstalled: earlier.isInstalled && findDamagingTurn(record) !== undefined }, state);
+}
+
+/** @param state - The run whose turns show where the versions work. */
+export function withHarmfulUpdate(record: MachineRecord, harmful: Omit<HarmfulUpdate, 'passedElsewhere'>, state: RunState): MachineRecord {
   const passes = listPasses(harmful.versions, state);
   const own = harmful.isInstalled ? [] : (passes.get(record.title) ?? []);
   passes.delete(record.title);
-  const elsewhere = new Set([...(earlier?.passedElsewhere ?? []), ...[...passes.values()].flat()]);
+  const elsewhere = new Set([...(record.harmfulUpdate?.passedElsewhere ?? []), ...[...passes.values()].flat()]);
   const versions = harmful.versions.filter((version) => !own.includes(version));
   return { ...record, harmfulUpdate: { ...harmful, versions, passedElsewhere: versions.filter((version) => elsewhere.has(version)) } };
 }
@@ -29,24 +41,37 @@ export function listPasses(versions: readonly string[], state: RunState): Map<st
     const shared = listSuspectedUpdates(turn, state)
       .map(getVersionKey)
       .filter((version) => versions.includes(version));
-    if (findDoubt(turn.node, state) !== undefined) continue;
-    if (shared.length > 0 && ['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
+    // A machine whose restart was held back has passed with the old code.
+    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || hasLeft(turn.node, ['restart.withheld'], state)) continue;
+    if (['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
   }
   return passes;
 }
 
-function findHarmfulUpdate(
-  { title, lastTurn, includedTurns }: MachineRecord,
-  wasDamaged: boolean,
-  state: RunState,
-): MachineRecord['harmfulUpdate'] {
-  const turn = lastTurn?.run === state.run && includedTurns?.[state.run] === undefined ? findMachinePlan(title, state) : undefined;
-  const isInstalled = lastTurn?.result === 'damaged';
-  if (turn === undefined || (isInstalled ? wasDamaged : lastTurn?.result !== 'rolled-back')) return undefined;
+/** Returns `undefined` unless the machine's turn has broken it or taken an update back. The list is empty if its update is not to blame. */
+export function findBlamedVersions(title: string, wasDamaged: boolean, state: RunState): readonly string[] | undefined {
+  const [turn, result] = [findMachinePlan(title, state), judgeTurn(title, state)];
+  const isInstalled = result === 'damaged';
+  if (turn === undefined || (isInstalled ? wasDamaged : result !== 'rolled-back')) return undefined;
   // A machine that is merely unverified, after a failed command or a cancellation, says nothing about its updates.
   const isUnverified = isInstalled && (hasCommandOfTurnFailed(turn, state) || !state.nodesDone.some(({ node }) => node === title));
   const isCleared = state.nodesDone.some(({ node, isUpdateBlamed }) => node === title && isUpdateBlamed === false);
   const isBlameless = isUnverified || isCleared || (isInstalled && wasRolledBack(title, state));
-  const versions = isBlameless ? [] : listSuspectedUpdates(turn, state).map(getVersionKey);
-  return { versions, passedElsewhere: [], isInstalled, atMs: state.lastAtMs };
+  return isBlameless ? [] : listSuspectedUpdates(turn, state).map(getVersionKey);
+}
+
+/** Only the newest version of each package is kept, and the list ends with the first turn that leaves no restart due. */
+export function updateVersionsAwaitingRestart(record: MachineRecord, state: RunState): MachineRecord {
+  const { versionsAwaitingRestart: earlier = [], ...rest } = record;
+  const turn = record.lastTurn?.run === state.run ? findMachinePlan(record.title, state) : undefined;
+  if (turn === undefined || record.lastTurn?.result === 'failed-unchanged') return record;
+  if (!hasLeft(record.title, ['restart.due', 'restart.withheld'], state)) return rest;
+  const installed = getInstalledPackages(record.title, state).set.changes.map(({ name, to }) => ({ name, to }));
+  const unchanged = earlier.filter(({ name }) => installed.every((change) => change.name !== name));
+  const versions = hasAutomaticRollback(turn) ? unchanged : [...unchanged, ...installed];
+  return versions.length === 0 ? rest : { ...rest, versionsAwaitingRestart: versions };
+}
+
+function hasLeft(title: string, codes: readonly CauseCode[], { nodesDone }: RunState): boolean {
+  return nodesDone.some((turn) => turn.node === title && listRemainingCauses(turn).some(({ code }) => codes.includes(code)));
 }

@@ -134,7 +134,7 @@ async function addEndedRuns(store: StateStore, stored: RecordFile | undefined, i
     const late = new Map(stored === undefined ? (await readLateDamage(store, run)).map((turn) => [turn.title, turn]) : []);
     file = {
       lastRunCounter: counter,
-      machines: applyRunToRecords(machines, state).map((record) => addLateDamage(record, late.get(record.title))),
+      machines: applyRunToRecords(machines, state).map((record) => addLateDamage(record, late.get(record.title), state)),
     };
     hasGap = false;
   }

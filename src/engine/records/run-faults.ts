@@ -14,7 +14,7 @@ import { failedUpdateDetail, findDoubt, listRemainingWorkNotes } from '../turns/
 import { isStepOfKind, isUpgradeStep } from '../turns/turn-progress.ts';
 import { findMachinePlan, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
-import { getVersionKey } from '../../gates/failure-limits/failure-limit.ts';
+import { getVersionKey } from '../../model/packages/suspect-update.ts';
 import { findScheduleOfRun } from '../paused-runs/holding-run.ts';
 import { listCopiesBeforeTurn } from './run-copies.ts';
 import { buildTurnBrief } from './turn-brief.ts';

@@ -68,6 +68,7 @@ export async function runAllStages(
   if (isPlanned) await admitConfiguredHooks(context);
   if (!awaitsAdmission) await runHooksBeforeRun(context);
   if (!isPlanned) await nodes.waitForGuestAutostart(context);
+  for (const note of new Set(later.map((stage) => stage.noteOutsideChanges))) await note?.(context);
   if (!isPlanned) await nodes.releaseKeptSnapshots?.beforePlanning(context);
   const [ready, refreshed] = await Promise.allSettled([
     nodes.prepare(context, wasPaused),

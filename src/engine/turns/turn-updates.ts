@@ -3,7 +3,8 @@ import { describeCommandAsUpdate, findRejectedUpdate, updateCommandName } from '
 import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { findPlannedUpdateCommand } from '../../model/plan/update-command.ts';
-import type { RunState } from '../journal/run-state.ts';
+import { listRollbackSuspects } from '../../model/run/guest-rollback.ts';
+import { getEffectiveStepStatus, type RunState } from '../journal/run-state.ts';
 import { getSiblingStepId } from './step-ids.ts';
 import { hasUpdateCommandChangedNothing, hasUpdateCommandFailed, listRemainingWorkNotes } from './remaining-work.ts';
 import { findWave } from '../journal/turn-waves.ts';
@@ -23,12 +24,16 @@ export function listTurnUpdates(turn: Pick<MachinePlan, 'set' | 'steps'>): reado
 
 /** Returns true if the `update` command has failed, whether or not the turn went on. */
 export function hasCommandOfTurnFailed({ steps: [step] }: MachinePlan, state: RunState): boolean {
-  return step !== undefined && (hasUpdateCommandFailed(step, state) || state.failedWith.has(getSiblingStepId(step, 'update-app')));
+  if (step === undefined) return false;
+  const id = getSiblingStepId(step, 'update-app');
+  // A turn that ends without an undo only drops its failed step.
+  const wasDropped = state.droppedSteps.some((known) => known.step.id === id && getEffectiveStepStatus(known) === 'in-flight');
+  return hasUpdateCommandFailed(step, state) || state.failedWith.has(id) || wasDropped;
 }
 
 /** A command is no suspect if the turn did not get to it, or if it declined or changed nothing. */
 export function listSuspectedUpdates(turn: MachinePlan, state: RunState): readonly PackageChange[] {
-  if (state.guestRollback !== undefined) return state.guestRollback.updates;
+  if (state.guestRollback !== undefined) return listRollbackSuspects(state.guestRollback);
   const { node, steps } = turn;
   const hasRun = steps.some(({ id, updateCommand }) => updateCommand !== undefined && state.steps.get(id)?.status === 'done');
   const hasChanged = hasRun && !hasUpdateCommandChangedNothing(node, state) && listRemainingWorkNotes(node, state).length === 0;

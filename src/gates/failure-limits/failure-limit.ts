@@ -1,16 +1,14 @@
 /** Decides when failures stop an update from reaching further machines, within a run and across runs. */
-import { automaticRejectionAuthor, mayBeSecurityFix } from '../../model/rejected-versions/rejection-expiry.ts';
-import { stripArchitecture, type PackageChange } from '../../model/packages/package-set.ts';
+import { mayBeSecurityFix } from '../../model/rejected-versions/rejection-expiry.ts';
+import type { PackageChange } from '../../model/packages/package-set.ts';
+import { getVersionKey } from '../../model/packages/suspect-update.ts';
 import type { Rejection } from '../../model/rejected-versions/rejection.ts';
-import { findDamagingTurn, type MachineRecord, type TurnResult } from '../../model/records/machine-record.ts';
+import type { MachineRecord, TurnResult } from '../../model/records/machine-record.ts';
+import { listFailedUpdates } from './failed-updates.ts';
 
 /** An update that breaks every machine hits two of them. If it has worked somewhere, it may hit four. */
 export function getFailureLimit(hasPassedSomewhere: boolean): number {
   return hasPassedSomewhere ? 4 : 2;
-}
-
-export function getVersionKey({ name, to }: Pick<PackageChange, 'name' | 'to'>): string {
-  return `${stripArchitecture(name)}=${to}`;
 }
 
 function isBroken(result: TurnResult | undefined): boolean {
@@ -47,24 +45,15 @@ export function isRejectionOfGoneGuest({ automatic, machine, atMs }: Rejection, 
   return owners.some(({ isGone, harmfulUpdate }) => isGone === true && harmfulUpdate !== undefined && atMs <= harmfulUpdate.atMs);
 }
 
-/**
- * Finds the versions that have reached the failure limit, with the titles of the machines that they have broken. A machine counts while its
- * damage is open, or while the version is automatically rejected for it.
- */
+/** Finds the versions that have reached the failure limit, with the titles of the machines that they have broken. */
 export function findVersionsAtFailureLimit(
   records: readonly MachineRecord[],
   rejections: readonly Rejection[],
 ): ReadonlyMap<string, readonly string[]> {
   const broken = new Map<string, readonly string[]>();
-  for (const record of records) {
-    const { title, guest, harmfulUpdate, isGone } = record;
-    if (harmfulUpdate === undefined || isGone === true) continue;
-    const rejected = rejections
-      .filter(({ automatic, by, machine }) => automatic === true && by === automaticRejectionAuthor && machine === String(guest?.vmid))
-      .map(({ package: name, version }) => getVersionKey({ name, to: version }));
-    const installed = harmfulUpdate.isInstalled && findDamagingTurn(record) !== undefined ? harmfulUpdate.versions : [];
-    for (const version of new Set([...rejected, ...installed])) broken.set(version, [...(broken.get(version) ?? []), title]);
-  }
+  for (const record of records.filter(({ harmfulUpdate }) => harmfulUpdate !== undefined))
+    for (const version of new Set(listFailedUpdates(record, rejections).flatMap(({ versions }) => versions)))
+      broken.set(version, [...(broken.get(version) ?? []), record.title]);
   const passed = new Set(records.flatMap(({ harmfulUpdate }) => harmfulUpdate?.passedElsewhere ?? []));
   return new Map([...broken].filter(([version, titles]) => titles.length >= getFailureLimit(passed.has(version))));
 }

@@ -5,10 +5,16 @@
  * makes no retry that would clear them, so the wait has a time limit too.
  */
 import type { PackageChange } from '../../model/packages/package-set.ts';
-import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../model/rejected-versions/rejection-expiry.ts';
-import { listAutomaticRejections, type Rejection } from '../../model/rejected-versions/rejection.ts';
-import { findDamagingTurn, listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
-import { getVersionKey } from './failure-limit.ts';
+import { describeSuspectUpdates, getVersionKey, type SuspectUpdate } from '../../model/packages/suspect-update.ts';
+import { mayBeSecurityFix, updateCommandName } from '../../model/rejected-versions/rejection-expiry.ts';
+import type { Rejection } from '../../model/rejected-versions/rejection.ts';
+import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
+import { restartRiskCheck } from '../../model/restart-facts/restart-risks.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import { formatShortList } from '../../model/text/format.ts';
+import { listFailedUpdates, type FailedUpdate } from './failed-updates.ts';
+
+type Version = Pick<PackageChange, 'name' | 'to'>;
 
 /** The margin lets a weekly schedule install the version in its next run. */
 const weekMs = 6.5 * 86_400_000;
@@ -23,39 +29,26 @@ export interface Suspicion {
   /** True if neither another update nor a passing fault of the package manager can explain the failure. */
   readonly isSoleSuspect: boolean;
   readonly hasPassedElsewhere: boolean;
+  /** True if the other members have passed elsewhere too, so that passing tells none of them from the culprit. */
+  readonly haveAllPassed?: true;
 }
 
 export function listSuspicions(records: readonly MachineRecord[], rejections: readonly Rejection[]): readonly Suspicion[] {
   const passed = new Set(records.flatMap(({ harmfulUpdate }) => harmfulUpdate?.passedElsewhere ?? []));
-  return records.flatMap((record) =>
-    listFailedUpdates(record, rejections).flatMap(({ versions, atMs, hasInstallationFailed }) => {
-      // The packages of one source have the same version.
-      const isSoleSuspect = !hasInstallationFailed && new Set(versions.map((key) => key.split('=')[1])).size === 1;
-      return versions.map((version) => ({ machine: record.title, version, atMs, isSoleSuspect, hasPassedElsewhere: passed.has(version) }));
-    }),
-  );
+  return records.flatMap((record) => listFailedUpdates(record, rejections).flatMap((update) => toSuspicions(record.title, update, passed)));
 }
 
-interface FailedUpdate {
-  readonly versions: readonly string[];
-  readonly atMs: number;
-  readonly hasInstallationFailed?: boolean;
-}
-
-function listFailedUpdates(record: MachineRecord, rejections: readonly Rejection[]): readonly FailedUpdate[] {
-  const { guest, harmfulUpdate, isGone } = record;
-  if (isGone === true) return [];
-  const own = listAutomaticRejections(String(guest?.vmid), rejections).filter(({ by }) => by === automaticRejectionAuthor);
-  const rejected = [...new Set(own.map(({ atMs }) => atMs))].map((atMs): FailedUpdate => {
-    const set = own.filter((member) => member.atMs === atMs);
-    const versions = set.map((member) => getVersionKey({ name: member.package, to: member.version }));
-    return { versions, atMs, hasInstallationFailed: set.some(({ installFailure }) => installFailure !== undefined) };
-  });
-  return harmfulUpdate?.isInstalled === true && findDamagingTurn(record) !== undefined ? [...rejected, harmfulUpdate] : rejected;
+/** @param passed - The versions that work on other machines. */
+export function toSuspicions(machine: string, update: FailedUpdate, passed: ReadonlySet<string>): readonly Suspicion[] {
+  const { versions, atMs, hasInstallationFailed = false } = update;
+  // The packages of one source have the same version.
+  const isSoleSuspect = !hasInstallationFailed && new Set(versions.map((key) => key.split('=')[1])).size === 1;
+  const all = !hasInstallationFailed && versions.every((version) => passed.has(version)) ? ({ haveAllPassed: true } as const) : {};
+  return versions.map((version) => ({ machine, version, atMs, isSoleSuspect, hasPassedElsewhere: passed.has(version), ...all }));
 }
 
 /** A machine's own retries decide about a version that has broken it. An `update` command has no version that could be compared. */
-export function findSuspicions(update: PackageChange, machine: string, all: readonly Suspicion[]): readonly Suspicion[] {
+export function findSuspicions(update: Version, machine: string, all: readonly Suspicion[]): readonly Suspicion[] {
   const key = getVersionKey(update);
   const found = update.name === updateCommandName ? [] : all.filter(({ version }) => version === key);
   return found.some((suspicion) => suspicion.machine === machine) ? [] : found;
@@ -73,13 +66,60 @@ export function listDoubtfulMachines(update: PackageChange, records: readonly Ma
     .map(({ title }) => title);
 }
 
-/** Returns true while only machines with automatic rollback may get the update. A failure in the future comes from a wrong clock. */
+/** Returns true while only machines with automatic rollback may get the update. */
 export function needsAutomaticRollback(update: PackageChange, suspicions: readonly Suspicion[], nowMs: number): boolean {
-  return suspicions.some((suspicion) => Math.abs(nowMs - suspicion.atMs) < getWaitMs(update, suspicion));
+  return isWaiting(mayBeSecurityFix(update), suspicions, nowMs);
 }
 
-function getWaitMs(update: PackageChange, { isSoleSuspect, hasPassedElsewhere }: Suspicion): number {
-  if (hasPassedElsewhere) return isSoleSuspect ? weekMs : 0;
-  if (mayBeSecurityFix(update)) return isSoleSuspect ? monthMs : weekMs;
+/** Lists the updates that a machine without automatic rollback may not get yet. */
+export function listHeldSuspects(
+  updates: readonly PackageChange[],
+  machine: string,
+  all: readonly Suspicion[],
+  nowMs: number,
+): readonly SuspectUpdate[] {
+  return updates.flatMap((update) => findHeldSuspect(update, mayBeSecurityFix(update), findSuspicions(update, machine, all), nowMs) ?? []);
+}
+
+/** Lists the suspects that an earlier run has installed, and that a restart would put to use. Most restarts are for a security fix. */
+export function listSuspectsAwaitingRestart(
+  record: MachineRecord | undefined,
+  all: readonly Suspicion[],
+  nowMs: number,
+): readonly SuspectUpdate[] {
+  const { title = '', versionsAwaitingRestart = [] } = record ?? {};
+  return versionsAwaitingRestart.flatMap((version) => findHeldSuspect(version, true, findSuspicions(version, title, all), nowMs) ?? []);
+}
+
+export function describeSuspectRestart(machine: string, suspects: readonly SuspectUpdate[]): Finding | undefined {
+  if (suspects.length === 0) return undefined;
+  const broken = formatShortList([...new Set(suspects.flatMap(({ brokenMachines }) => brokenMachines))]);
+  return {
+    check: restartRiskCheck,
+    severity: 'blocker',
+    subject: machine,
+    headline: `${machine} has the same update as ${broken}, and no automatic rollback`,
+    evidence: describeSuspectUpdates(suspects).join(', and '),
+    advice: `find out what broke ${broken}; then restart ${machine} yourself, or take its update back`,
+  };
+}
+
+function findHeldSuspect(
+  { name, to }: Version,
+  isFix: boolean,
+  suspicions: readonly Suspicion[],
+  nowMs: number,
+): SuspectUpdate | undefined {
+  return isWaiting(isFix, suspicions, nowMs) ? { name, to, brokenMachines: listBrokenMachines(suspicions) } : undefined;
+}
+
+/** A failure in the future comes from a wrong clock. */
+function isWaiting(isFix: boolean, suspicions: readonly Suspicion[], nowMs: number): boolean {
+  return suspicions.some((suspicion) => Math.abs(nowMs - suspicion.atMs) < getWaitMs(isFix, suspicion));
+}
+
+function getWaitMs(isFix: boolean, { isSoleSuspect, hasPassedElsewhere, haveAllPassed }: Suspicion): number {
+  if (hasPassedElsewhere) return isSoleSuspect || haveAllPassed === true ? weekMs : 0;
+  if (isFix) return isSoleSuspect ? monthMs : weekMs;
   return isSoleSuspect ? Number.POSITIVE_INFINITY : monthMs;
 }

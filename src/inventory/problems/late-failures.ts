@@ -3,6 +3,7 @@ import { readRun } from '../../engine/stored-runs/stored-runs.ts';
 import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
 import { addLateDamage, storeLateDamage } from '../../engine/records/late-damage.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { runOrReturnSkipReason } from '../../engine/errors/failures.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -37,13 +38,18 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
     if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs));
   };
   await Promise.all((await readMachineRecords(runtime.ports.store, cluster)).map(check));
-  for (const damage of found.values()) if (damage !== undefined) await storeLateDamage(runtime.ports.store, damage);
+  const runs = new Map<string, RunState>();
+  for (const damage of [...found.values()].flatMap((turn) => turn ?? [])) {
+    await storeLateDamage(runtime.ports.store, damage);
+    const stored = await readRun(runtime.ports.store, damage.run);
+    if (stored.readable) runs.set(damage.run, stored.state);
+  }
   const update = (record: MachineRecord): MachineRecord => {
     const { recheck, ...checked } = record;
     if (recheck === undefined) return record;
     if (!found.has(getKey(recheck))) return { ...record, recheck: { ...recheck, holdsCopy: true } };
     const damage = found.get(getKey(recheck));
-    if (damage !== undefined) return addLateDamage(record, damage);
+    if (damage !== undefined) return addLateDamage(record, damage, runs.get(damage.run));
     return nowMs - Math.max(recheck.atMs, record.lastTurn?.atMs ?? 0) < minRecheckAgeMs ? record : checked;
   };
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);

@@ -1,5 +1,9 @@
 import { formatShortList } from '../text/format.ts';
-import type { PackageChange } from './package-set.ts';
+import { stripArchitecture, type PackageChange } from './package-set.ts';
+
+export function getVersionKey({ name, to }: Pick<PackageChange, 'name' | 'to'>): string {
+  return `${stripArchitecture(name)}=${to}`;
+}
 
 /** A planned version that was part of an update that has broken other machines. */
 export interface SuspectUpdate extends Pick<PackageChange, 'name' | 'to'> {

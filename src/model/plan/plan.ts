@@ -299,3 +299,7 @@ export function describeEmptyPlan({ skippedMachines }: Pick<Plan, 'skippedMachin
 export function listRestartRisks({ machines = [] }: Plan): readonly Finding[] {
   return machines.flatMap(({ restartRisks = [] }) => restartRisks);
 }
+
+export function hasAutomaticRollback({ steps }: Pick<MachinePlan, 'steps'>): boolean {
+  return steps.some(({ rollbackMode }) => rollbackMode === 'automatic');
+}

@@ -82,6 +82,13 @@ export const machineRecordSchema = z.object({
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
+  /** What turns without automatic rollback have installed since the machine has needed a restart. */
+  versionsAwaitingRestart: z
+    .array(z.object({ name: z.string(), to: z.string() }))
+    .readonly()
+    .optional(),
+  /** When the guest last went back to one of proxroll's snapshots in Proxmox VE, and the latest runs that were undone that way. */
+  outsideRollback: z.object({ atMs: z.number(), runs: z.array(z.string()).readonly() }).optional(),
   /** What a rollback has not repaired, and whether it showed in a turn that restarted the guest. */
   unrelatedDamage: z.object({ items: z.array(z.string()).readonly(), followsRestart: z.boolean() }).optional(),
   /** The repositories that the last refresh could not use. */

@@ -158,17 +158,20 @@ export function listEndedRejections(
   withheld: readonly PackageChange[],
 ): readonly Rejection[] {
   return groupFailedSets(rejections).flatMap((set) => {
-    if (set.some(wasRequested)) return set.filter((member) => hasRequestEnded(member, passed, withheld));
+    if (set.some(wasRequested)) return listEndedRequests(set, passed, withheld);
     return set.some((member) => findRejectedUpdate(member, withheld) !== undefined)
       ? set.filter((member) => findRejectedUpdate(member, passed) !== undefined)
       : set.filter((member) => !isSuperseded(member, withheld));
   });
 }
 
-/** A run may cover only the packages or only the command, and says nothing about the other then. */
-function hasRequestEnded(member: Rejection, passed: readonly PackageChange[], withheld: readonly PackageChange[]): boolean {
-  const isCovered = passed.some(({ name }) => (name === updateCommandName) === isCommand(member));
-  return isCovered && withheld.every(({ name }) => stripArchitecture(name) !== member.package);
+/** As in any set, a member that a new version has replaced stays until the others are over, so that it can still be named as the culprit. */
+function listEndedRequests(set: FailedSet, passed: readonly PackageChange[], withheld: readonly PackageChange[]): FailedSet {
+  // A run may cover only the packages or only the command, and says nothing about the other then.
+  const isCovered = (member: Rejection): boolean => passed.some(({ name }) => (name === updateCommandName) === isCommand(member));
+  const isOver = (member: Rejection): boolean =>
+    isCovered(member) && withheld.every(({ name }) => stripArchitecture(name) !== member.package);
+  return set.every(isOver) ? set : set.filter((member) => findRejectedUpdate(member, passed) !== undefined);
 }
 
 /** Lists the earlier automatic rejections of a guest that a new failed set replaces. */

@@ -1,9 +1,10 @@
 /** Words for rejections and withheld updates that several outputs share. */
 import { formatSkippedUpdates } from '../cves/security-selection.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
-import { formatShortList, pluralize } from '../text/format.ts';
+import { formatList, formatShortList, pluralize } from '../text/format.ts';
 import {
   isSecurityUpdate,
+  stripArchitecture,
   type PackageChange,
   type PackageSet,
   type WithheldUpdate,
@@ -114,13 +115,32 @@ export function listPackageNotes(set: PackageSet): readonly string[] {
   ];
 }
 
+const maxNamedSuspects = 5;
+
+/** Names every member of a failed set, or none. A part of it would make the reader blame one of those. */
+export function formatSuspectSet(updates: readonly Pick<PackageChange, 'name' | 'to'>[]): string {
+  if (updates.length > maxNamedSuspects) return pluralize(updates.length, 'update');
+  return formatList(
+    updates.map(({ name, to }) => (name === updateCommandName ? 'its update command' : `${stripArchitecture(name)} ${to}`)),
+  );
+}
+
+export function adviseListingSuspects(vmid: number): RichText {
+  return rich`to see them, and name the bad package: ${cmd`proxroll reject --machine ${vmid}`}`;
+}
+
+export function isSuspectSetNamed(updates: readonly unknown[]): boolean {
+  return updates.length <= maxNamedSuspects;
+}
+
 /** Says how to get the updates that a person has taken back from a guest. */
 export function adviseOnTakenBackUpdates(vmid: number, updates: readonly PackageChange[]): RichText {
   const lift = cmd`proxroll reject --lift --machine ${vmid}`;
   if (updates.length === 1) return rich`to try ${updates[0]?.name === updateCommandName ? 'it' : 'them'} again: ${lift}`;
-  const blame = cmd`proxroll reject PACKAGE VERSION --machine ${vmid}`;
-  const release = cmd`proxroll reject --lift PACKAGE --machine ${vmid}`;
-  return rich`to name the bad package, which releases the rest: ${blame}; to release one: ${release}; to try everything again: ${lift}`;
+  const blame = isSuspectSetNamed(updates)
+    ? rich`to name the bad package, which releases the rest: ${cmd`proxroll reject PACKAGE VERSION --machine ${vmid}`}`
+    : adviseListingSuspects(vmid);
+  return rich`${blame}; to try everything again: ${lift}`;
 }
 
 export function adviseSkippingLeadNode(schedule: string | undefined, moreOptions = ''): RichText {

@@ -28,7 +28,15 @@ export interface GuestRollback {
   readonly runs: readonly string[];
   /** What those runs have upgraded, with the `update` command as one of the updates. */
   readonly updates: readonly PackageChange[];
+  /** The versions that later runs leave out. Releases up to 0.9.0 did not store it, and suspected all `updates`. */
+  readonly suspects?: readonly PackageChange[];
   readonly skipsSave?: true;
+}
+
+/** A return to one of proxroll's snapshots that a person has made in Proxmox VE. It counts as `proxroll rollback GUEST`. */
+export interface OutsideRollback extends Required<Pick<GuestRollback, 'title' | 'snapshot' | 'runs' | 'suspects'>> {
+  readonly vmid: number;
+  readonly atMs: number;
 }
 
 export function formatGuestRollbackArguments({ guest, snapshot, skipsSave }: GuestRollbackRequest): `rollback ${string}` {
@@ -56,4 +64,11 @@ export function formatGuestRollbackTarget({ snapshotAtMs }: GuestRollback): stri
 
 export function createRollbackFinding(subject: string, headline: string, evidence: string, advice: RichText): Finding {
   return { check: 'rollback', severity: 'blocker', subject, headline, evidence, advice };
+}
+
+export function listRollbackSuspects({
+  updates,
+  suspects = updates,
+}: Pick<GuestRollback, 'updates' | 'suspects'>): readonly PackageChange[] {
+  return suspects;
 }

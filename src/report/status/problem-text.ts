@@ -163,7 +163,8 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
     const text =
       'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you happen to know it, you can exclude it';
-    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval];
+    const suspects = { text: 'to list the suspects, run', command: `proxroll reject --machine ${vmid}` };
+    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval, suspects];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
   // A skip has no copies, so a step without a command is the repair that follows a diagnosis.

@@ -27,7 +27,7 @@ export async function listGuestUpdateStatuses(
   const { store, shell, clock } = runtime.ports;
   const inventory = await readInventory(store);
   const storedRows = new Map(inventory.known ? inventory.value.rows.map((row) => [row.title, row]) : []);
-  const history = await readPatchHistory(runtime.ports.store, cluster);
+  const history = await readPatchHistory(runtime.ports, cluster);
   return Promise.all(
     wanted.map(async (guest): Promise<GuestListRow> => {
       const { vmid, kind, name, node } = guest;

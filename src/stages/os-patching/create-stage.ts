@@ -32,6 +32,7 @@ import { findNodeHoldForStep } from './machine/node-hold.ts';
 import type { OsPatchingHandlers } from './steps/index.ts';
 import { readKeptSnapshotNotes } from './rollback/rollback-facts.ts';
 import { concludeGuestFailure, isDamageKnownAsUnrelated } from './rollback/rollback-result.ts';
+import { noteOutsideRollbacks } from './rollback/outside-rollbacks.ts';
 import { planGuestRollback } from './rollback/rollback-steps.ts';
 import { describeKeptGuestBackup } from './backup/restore-advice.ts';
 import { readExistingBackups } from './backup/plan-backup.ts';
@@ -87,7 +88,7 @@ async function inspectMachines(
   runtime: Runtime,
   stop?: AbortSignal,
 ): Promise<readonly InspectedMachine[]> {
-  const history = await readPatchHistory(runtime.ports.store, cluster);
+  const history = await readPatchHistory(runtime.ports, cluster);
   return Promise.all(
     machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, cluster, history, runtime, stop) })),
   );
@@ -197,14 +198,15 @@ export function createOsPatchingStage(
         return [{ on: getMachineConnectionTarget(machine, cluster, runtime.config), refresh, step }];
       });
     },
+    noteOutsideChanges: noteOutsideRollbacks,
     resolveRollback: resolveGuestRollback,
     plan: async (runtime, cluster) => {
       const purpose = getPurpose(runtime.config);
       if (purpose.kind === 'guest-rollback') return planRequestedRollback(purpose.rollback, cluster, runtime, steps);
       const { machines, skippedMachines } = selectForRun(runtime, cluster);
-      const history = await readPatchHistory(runtime.ports.store, cluster);
+      const history = await readPatchHistory(runtime.ports, cluster);
       const { inspected, plan } = await inspectAndPlan(machines, cluster, history, runtime, (all) =>
-        planStage(name, all, history.records, cluster, runtime, steps, getSpecifics),
+        planStage(name, all, history, cluster, runtime, steps, getSpecifics),
       );
       for (const { machine, inspection } of inspected)
         if (inspection.kind === 'patchable')
@@ -266,7 +268,8 @@ export function createOsPatchingStage(
     deleteDownloads: deleteMachineDownloads,
     locateMachine: refreshMachineConnectionTarget,
     readRestartNeed,
-    readRestartRisks,
+    readRestartRisks: async (step, context) =>
+      readRestartRisks(step, context, await readPatchHistory(context.runtime.ports, context.getClusterState())),
     hasRestartedDuringTurn,
     admitResumedTurn: admitPackagesAfterPause,
   };
@@ -291,7 +294,7 @@ interface StageSpecifics {
 async function planStage(
   stage: MachineStageName,
   inspected: readonly InspectedMachine[],
-  records: readonly MachineRecord[],
+  history: PatchHistory,
   cluster: ClusterState,
   runtime: Pick<Runtime, 'config' | 'onBug' | 'ports'>,
   steps: OsPatchingHandlers,
@@ -367,7 +370,7 @@ async function planStage(
     if (obstacle !== undefined) return obstacle;
     if (!plan.steps.some(isUpgradeStep)) return findUnmetBackupRequirement(machine, runtime.config, cluster) ?? plan;
     // Only a guest that is going to be changed is worth the queries.
-    const record = findMachineRecord(records, machine.title);
+    const record = findMachineRecord(history.records, machine.title);
     const protection = await chooseProtection(machine, consumers.machine, inspection, cluster, runtime, record);
     if ('why' in protection) return protection;
     const unmet = protection.backup === undefined ? findUnmetBackupRequirement(machine, runtime.config, cluster) : undefined;
@@ -387,7 +390,7 @@ async function planStage(
       inspection.kind === 'skipped'
         ? inspection.reason
         : await runOrReturnSkipReason(subject, runtime, () =>
-            planApproved(withRestartRisks(machine, inspection, cluster, runtime.config), inspection),
+            planApproved(withRestartRisks(machine, inspection, cluster, runtime.config, history), inspection),
           );
     if ('why' in plan) skipped.push({ subject, ...plan });
     else machines.push(plan);

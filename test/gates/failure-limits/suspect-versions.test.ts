@@ -14,6 +14,8 @@ import type { UnverifiedTurn } from '../../../src/model/records/turn-facts.ts';
 const app: Rejection = { package: 'app', version: '2', reason: '', by: 'proxroll', atMs: 0, machine: '101', automatic: true };
 const library: Rejection = { ...app, package: 'library', version: '7' };
 const passed = { harmfulUpdate: { versions: ['app=2'], passedElsewhere: ['app=2'], isInstalled: false, atMs: 0 } };
+const allPassed = { harmfulUpdate: { ...passed.harmfulUpdate, passedElsewhere: ['app=2', 'library=7'] } };
+const named = ({ automatic: _, ...member }: Rejection): Rejection => ({ ...member, by: 'ada' });
 const installed = { harmfulUpdate: { versions: ['app=2'], passedElsewhere: [], isInstalled: true, atMs: 0 } };
 const withTurns = (...turns: readonly Partial<UnverifiedTurn>[]) => ({ unverified: turns as readonly UnverifiedTurn[] });
 const broken = withTurns({ verdict: 'broken' });
@@ -32,6 +34,11 @@ const cases: readonly (readonly [string, readonly Rejection[], Partial<MachineRe
   ['a version that the broken machine no longer has', [], { ...passed, ...broken }, [0, 0]],
   ['the only suspect, if it works elsewhere', [app], passed, [7, 7]],
   ['one of several suspects, if it works elsewhere', [app, library], passed, [0, 0]],
+  ['one of several suspects, if all work elsewhere', [app, library], allPassed, [7, 7]],
+  ['a version at which apt has failed, if it works elsewhere', [{ ...app, installFailure: 'first' }], passed, [0, 0]],
+  ['the culprit that a person has named', [app, library, named(app)], {}, [30, undefined]],
+  ['the rest of a set whose culprit was named', [app, library, named(library)], {}, [0, 0]],
+  ['a set whose member was rejected for another machine', [app, library, { ...named(library), machine: '103' }], {}, [7, 30]],
   ['a version whose rejection has ended', [library], {}, [0, 0]],
   ['the suspect of a destroyed guest', [app], { isGone: true }, [0, 0]],
   ["the machine's own suspect", [app], { title: 'ct 102' }, [0, 0]],

@@ -71,12 +71,17 @@ test('never retries what a person has taken back, and lets a newer version throu
         );
 });
 
-test('ends only those taken-back updates that a run has replaced', () => {
+test('keeps a taken-back set whole until each member has passed or was replaced', () => {
   const listEnded = (passed: PackageChange, ...withheld: PackageChange[]): readonly string[] =>
     listEndedRejections(takenBack, [passed], withheld).map((one) => one.package);
-  assert.deepEqual(listEnded(offerFix('app', '3'), offerFix('sudo')), ['app']);
+  assert.deepEqual(listEnded(offerFix('app', '3'), offerFix('sudo')), []);
   assert.deepEqual(listEnded(offerFix('app', '1.5'), offerFix('app'), offerFix('sudo')), []);
-  assert.deepEqual(listEnded(offerFix('update-command', '3')), ['update-command']);
+  assert.deepEqual(listEnded(offerFix('sudo'), offerFix('app')), ['sudo']);
+  // The run has not covered the packages, or not the command.
+  assert.deepEqual(listEnded(offerFix('update-command', '3')), []);
+  assert.deepEqual(listEnded(offerFix('app', '3')), []);
+  const all = [offerFix('app', '3'), offerFix('sudo', '3'), offerFix('update-command', '3')];
+  assert.deepEqual(listEndedRejections(takenBack, all, []), takenBack);
 });
 
 test('installs the other fixes within three nights if one of four is bad', () => {

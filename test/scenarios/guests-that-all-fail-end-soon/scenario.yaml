@@ -1,6 +1,7 @@
 intent: An upgrade that fails in every guest must not go through all of them
 world: three-nodes
 due: []
+# Each guest gets another version, so only the failure limit can stop the run.
 guests:
   110:
     kind: lxc
@@ -11,12 +12,12 @@ guests:
     kind: lxc
     name: b
     on: pve2
-    inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }], failing: [nginx] }
+    inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u2 }], failing: [nginx] }
   112:
     kind: lxc
     name: c
     on: pve3
-    inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u1 }], failing: [nginx] }
+    inside: { pending: [{ name: nginx, from: 1.26.3-3, to: 1.26.3-3+deb13u3 }], failing: [nginx] }
 config:
   guests:
     patch: { 110: a, 111: b, 112: c }

@@ -7,6 +7,20 @@ import { app, FailingSite, fix } from './site.ts';
 const failing: OsSpec = { pending: [fix], updateCommand: { exitCode: 1 } };
 const repeat = (count: number, system: OsSpec): readonly OsSpec[] => Array.from({ length: count }, () => system);
 
+/** Only a guest with automatic rollback tries what has broken the first one. A newer snapshot on ZFS then keeps it from going back. */
+async function createWithoutRollbacks(systems: readonly OsSpec[], badVersions: readonly string[]): Promise<FailingSite> {
+  const site = await FailingSite.create(systems, 'snapshot: false', badVersions);
+  const { program } = site;
+  program.config = program.config.replace('{ type:ct:', '{ web1: { snapshot: true }, type:ct:');
+  const second = program.world.guest(111);
+  const stop = program.world.log.listen(({ event }) => {
+    if (event.type !== 'package.changed' || event.node !== second.inside?.name) return;
+    stop();
+    second.externalSnapshots = [{ name: 'autosnap', newerThan: second.snapshots }];
+  });
+  return site;
+}
+
 test('patches the other guests in the first night if failing recipes leave their guests working', async () => {
   const site = await FailingSite.create([failing, failing, { pending: [fix] }], "snapshot: true, update: 'recipe:community-scripts'");
   const [first = '', second] = await site.passNights(2);
@@ -28,7 +42,7 @@ test('keeps a version that has broken two guests from the others, but not the fi
 });
 
 test('keeps such a version from the others if nothing was rolled back, and lets later fixes through', async () => {
-  const site = await FailingSite.create(repeat(3, { pending: [app] }), 'snapshot: false', ['app=4']);
+  const site = await createWithoutRollbacks(repeat(3, { pending: [app] }), ['app=4']);
   assert.deepEqual(await site.passNights(2), ['110 app, 111 app', '']);
   for (const vmid of [110, 111]) publishPackages(site.getSystem(vmid), [fix]);
   await site.passNights(1);
@@ -52,12 +66,12 @@ test('stops a bad version after two guests although all of them have failed befo
 });
 
 test('gives the others the fix that came with a bad version although nothing was rolled back', async () => {
-  const site = await FailingSite.create(repeat(3, { pending: [app, fix] }), 'snapshot: false', ['app=4']);
+  const site = await createWithoutRollbacks(repeat(3, { pending: [app, fix] }), ['app=4']);
   assert.equal((await site.passNights(2))[1], '112 libexpat1');
 });
 
 test('stops a fix that fails its trial, and keeps the problem of the guest that lacks it open', async () => {
-  const site = await FailingSite.create(repeat(4, { pending: [app, fix] }), 'snapshot: false', ['libexpat1=1.1']);
+  const site = await createWithoutRollbacks(repeat(4, { pending: [app, fix] }), ['libexpat1=1.1']);
   assert.deepEqual((await site.passNights(3)).slice(1), ['112 libexpat1', '']);
   assert.match(
     await site.print('status', '--verbose'),
@@ -83,7 +97,7 @@ for (const [isDowngraded, expected] of [
   [false, '112 app, 112 libexpat1'],
 ] as const)
   test(`${isDowngraded ? 'withholds' : 'releases'} a version if its guests were repaired ${isDowngraded ? 'by' : 'without'} a downgrade`, async () => {
-    const site = await FailingSite.create(repeat(3, { pending: [app, fix] }), 'snapshot: false', ['app=4']);
+    const site = await createWithoutRollbacks(repeat(3, { pending: [app, fix] }), ['app=4']);
     await site.passNights(1);
     for (const vmid of [110, 111]) {
       site.nightly.repair(vmid);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { listSimRejections } from '../../../sim/cluster/rejections.ts';
 import type { SimNode } from '../../../sim/hosts/node.ts';
-import type { OsSpec } from '../../../sim/world/spec.ts';
+import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import { buildContainer, NightlySite } from '../../engine/records/nightly-site.ts';
 
 export const fix = { name: 'libexpat1', from: '1', to: '1.1', origin: 'Debian-Security:13/stable-security' };
@@ -37,12 +37,15 @@ export class FailingSite {
     settings: string,
     badVersions: readonly string[] = [],
     config = '',
+    storages: WorldSpec['storages'] = {},
   ): Promise<FailingSite> {
     const guests = systems.map(
       (inside, index) => [110 + index, buildContainer(`web${index}`, { ...inside, services: ['web.service'] })] as const,
     );
     return new FailingSite(
-      await NightlySite.create(Object.fromEntries(guests), `guests.patch: { type:ct: { ${settings} } }\n${config}`),
+      await NightlySite.create(Object.fromEntries(guests), `guests.patch: { type:ct: { ${settings} } }\n${config}`, undefined, [], {
+        storages,
+      }),
       badVersions,
     );
   }

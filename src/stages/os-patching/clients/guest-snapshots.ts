@@ -112,7 +112,11 @@ export function findRunOfSnapshot(name: string): string | undefined {
 
 /** The snapshot does not include RAM, so after a rollback the guest boots as if it had lost power. */
 export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
-  return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotCliOption(name)];
+  // Proxmox VE shows the description beside its own Rollback button, which saves nothing.
+  const description = isSavedSnapshotName(name)
+    ? 'What a rollback by proxroll has discarded. For details, run: proxroll changes'
+    : `From before an update. To take that back, run: proxroll rollback ${vmid} --snapshot ${name}`;
+  return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotCliOption(name), '--description', description];
 }
 
 /**

@@ -16,12 +16,12 @@ import type { Runtime } from '../../../engine/context/runtime.ts';
 import {
   findVersionsAtFailureLimit,
   getFailureLimit,
-  getVersionKey,
   isRejectionOfGoneGuest,
   listFixesOnTrial,
 } from '../../../gates/failure-limits/failure-limit.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { markChangesNamingCves } from '../../../model/cves/security-selection.ts';
+import { getVersionKey } from '../../../model/packages/suspect-update.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import {
   describeCommandAsUpdate,
@@ -39,14 +39,21 @@ import {
   type WithheldUpdate,
   type WithheldVersion,
 } from '../../../model/packages/package-set.ts';
-import { findRejection, getRejectionScope, listAutomaticRejections, type Rejection } from '../../../model/rejected-versions/rejection.ts';
+import {
+  findRejection,
+  getRejectionScope,
+  isSameRejection,
+  listAutomaticRejections,
+  type Rejection,
+} from '../../../model/rejected-versions/rejection.ts';
 import { findMatchingPin, listWithheldVersions } from '../../../model/packages/withheld.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import type { StateStore } from '../../../ports/store.ts';
+import type { Ports } from '../../../ports/ports.ts';
+import { findOutsideRollbacks, listOutsideRejections } from '../rollback/outside-rollbacks.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { readBrokenRepositoryPins } from '../../debian/broken-repository-pins.ts';
 import { allowsAutomaticRollback } from '../../../gates/rollback/automatic-guest-rollback.ts';
@@ -71,11 +78,14 @@ export interface PatchHistory {
   readonly guestsWithoutRollback?: readonly string[];
 }
 
-export async function readPatchHistory(store: StateStore, cluster: ClusterState): Promise<PatchHistory> {
+export async function readPatchHistory(ports: Pick<Ports, 'shell' | 'store'>, cluster: ClusterState): Promise<PatchHistory> {
+  const { store } = ports;
   const records = await readMachineRecords(store, cluster);
-  const rejections = (cluster.rejections?.known === true ? cluster.rejections.value : []).filter(
+  const stored = (cluster.rejections?.known === true ? cluster.rejections.value : []).filter(
     (one) => !isRejectionOfGoneGuest(one, records),
   );
+  const unstored = (await findOutsideRollbacks(ports, cluster, records)).flatMap(listOutsideRejections);
+  const rejections = [...stored, ...unstored.filter((one) => !stored.some((other) => isSameRejection(one, other)))];
   // A guest that was repaired with the version installed no longer speaks against it. The refresh that saw the repair also shows that.
   const inventory = rejections.some(wasLeftInstalled) ? valueOrDefault(await readInventory(store), undefined) : undefined;
   const counted = rejections.flatMap((one) => {

@@ -1,5 +1,5 @@
 /** Plans the single turn of `proxroll rollback GUEST`. */
-import type { GuestRollback } from '../../../model/run/guest-rollback.ts';
+import { listRollbackSuspects, type GuestRollback } from '../../../model/run/guest-rollback.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { Runtime, StagePlan } from '../../../engine/context/runtime.ts';
 import type { OsPatchingHandlers } from '../steps/index.ts';
@@ -14,6 +14,8 @@ import { getGuestUid } from '../../../model/guests/guest.ts';
 import { toSelectableGuest } from '../../../model/guest-selectors/selector.ts';
 import { listRollbackSteps } from '../rollback/rollback-steps.ts';
 import { updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
+import { getVersionKey } from '../../../model/packages/suspect-update.ts';
+import { formatSuspectSet } from '../../../model/rejected-versions/rejection-text.ts';
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { planRequestedSave } from './requested-save.ts';
@@ -53,7 +55,15 @@ export async function planRequestedRollback(
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',
-    ...(updates.length === 0 ? [] : ['later runs will not repeat this update in it']),
+    ...describeLaterRuns(rollback),
   ];
   return { machines: [{ stage, node: title, steps, plannedWork }], skippedMachines: [] };
+}
+
+function describeLaterRuns(rollback: GuestRollback): readonly string[] {
+  const suspected = new Set(listRollbackSuspects(rollback).map(getVersionKey));
+  const later = rollback.updates.filter((update) => !suspected.has(getVersionKey(update)));
+  if (later.length === 0) return suspected.size === 0 ? [] : ['later runs will not repeat this update in it'];
+  const rest = suspected.size === 0 ? '' : ', but not the rest';
+  return [`later runs will repeat what came after its damage (${formatSuspectSet(later)})${rest}`];
 }

@@ -52,9 +52,10 @@ export async function resolveGuestRollback(
     store,
     guest.vmid,
     [...snapshots, record?.lastTurn].flatMap((one) => one?.run ?? []),
+    record,
   );
   const held = record === undefined ? [] : listHeldCopies({ ...record, unverified: listUnpassedTurns(record), recheck: undefined });
-  const choice = chooseRollbackSnapshot(snapshots, turns, named, held);
+  const choice = chooseRollbackSnapshot(snapshots, turns, named, held, record);
   if (choice.kind !== 'chosen') {
     const advice = offerOtherSnapshots(guest, choice.others, held);
     if (choice.kind === 'ambiguous')
@@ -70,7 +71,7 @@ export async function resolveGuestRollback(
     if (named === undefined) return explainMissingSnapshot(guest, record, cluster, runtime);
     return createRollbackFinding(title, `${title} has no snapshot ${named} from before an update that is still installed`, '', advice);
   }
-  const { copy, runs, updates } = choice;
+  const { copy, runs, updates, suspects } = choice;
   const stage = turns.find(({ run }) => run === copy.run)?.stage ?? 'guests';
   const rollback = {
     title,
@@ -80,6 +81,7 @@ export async function resolveGuestRollback(
     snapshotAtMs: copy.atMs,
     runs,
     updates,
+    suspects,
     ...omitUndefined({ skipsSave }),
   };
   return (

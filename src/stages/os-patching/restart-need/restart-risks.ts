@@ -4,6 +4,8 @@ import type { RunConfig } from '../../../config/run-config.ts';
 import { getMachineUnlockSetting } from '../../../config/unlock.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
 import { isRollbackLockedOut, assessRestartRisks } from '../../../gates/boot-safety/restart-risks.ts';
+import { describeSuspectRestart, listSuspectsAwaitingRestart, type Suspicion } from '../../../gates/failure-limits/suspect-versions.ts';
+import { findMachineRecord, type MachineRecord } from '../../../model/records/machine-record.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { predictNextKernel } from '../../../model/kernels/boot.ts';
@@ -15,6 +17,11 @@ import type { Finding } from '../../../model/run/finding.ts';
 import { refreshMachineConnectionTarget } from '../machine/define-step.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
+
+interface SuspectHistory {
+  readonly records: readonly MachineRecord[];
+  readonly suspicions: readonly Suspicion[];
+}
 
 interface InspectedFacts {
   readonly riskFacts?: RestartRiskFacts;
@@ -48,22 +55,31 @@ export function withRestartRisks(
   inspection: InspectedFacts & { readonly kind: 'patchable' | 'skipped' },
   cluster: ClusterState,
   config: RunConfig,
+  history: SuspectHistory,
 ): MachineToPatch {
   if (inspection.kind === 'skipped') return machine;
   const { reboot, unlock } = machine.settings;
   const facts = config.upgrade === 'none' ? { ...inspection, pending: emptyPackageSet } : inspection;
+  const own = assessMachineRestart(machine, facts, cluster, config);
+  const suspect = findSuspectRisk(machine.title, history, cluster.takenAtMs);
+  const restartRisks = suspect === undefined ? own : [...(own ?? []), suspect];
   return {
     ...machine,
-    ...omitUndefined({ restartRisks: reboot === 'never' ? undefined : assessMachineRestart(machine, facts, cluster, config) }),
+    ...omitUndefined({ restartRisks: reboot === 'never' ? undefined : restartRisks }),
     ...(isRollbackLockedOut(inspection.riskFacts ?? {}, unlock) ? { isRollbackLockedOut: true } : {}),
   };
 }
 
+function findSuspectRisk(machine: string, { records, suspicions }: SuspectHistory, nowMs: number): Finding | undefined {
+  return describeSuspectRestart(machine, listSuspectsAwaitingRestart(findMachineRecord(records, machine), suspicions, nowMs));
+}
+
 /** @throws UnreadableStateError, ShellError */
-export async function readRestartRisks(step: MachineStep, context: RunContext): Promise<readonly Finding[]> {
+export async function readRestartRisks(step: MachineStep, context: RunContext, history: SuspectHistory): Promise<readonly Finding[]> {
   await refreshMachineConnectionTarget(step, context);
   const riskFacts = await readRestartRiskFacts(getHostShell(context, step.node), step.guest?.kind);
   const findGuest = ({ guests }: ClusterState) => valueOrDefault(guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
   const cluster = hasIsoImage(findGuest(context.getClusterState())) ? await context.refreshClusterState() : context.getClusterState();
-  return assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config) ?? [];
+  const own = assessMachineRestart({ title: step.node, guest: findGuest(cluster) }, { riskFacts }, cluster, context.runtime.config) ?? [];
+  return own.concat(findSuspectRisk(step.node, history, cluster.takenAtMs) ?? []);
 }

@@ -5,9 +5,10 @@ import type { MachineStageName } from '../../../model/plan/machine-steps.ts';
 import { type RunState } from '../../../engine/journal/run-state.ts';
 import { type MachineStep, getStepStageName } from '../../../model/plan/step.ts';
 import { isStepOfKind, getStepStatus, hasMachineChanged } from '../../../engine/turns/turn-progress.ts';
+import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
-import { wasRolledBack } from '../../../engine/turns/machine-changes.ts';
+import { hasRollbackBegun, wasRolledBack } from '../../../engine/turns/machine-changes.ts';
 import type { MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import { defineMachineStep } from '../machine/define-step.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
@@ -19,6 +20,7 @@ import { getBaselineUnderHooks, getTurnBaseline } from '../health/recorded-basel
 
 export interface StoredGuestTurn extends PastGuestTurn {
   readonly stage: MachineStageName;
+  readonly isRollbackUnfinished: boolean;
 }
 
 function findBaselineStep({ plan }: RunState, vmid: number): MachineStep | undefined {
@@ -26,10 +28,16 @@ function findBaselineStep({ plan }: RunState, vmid: number): MachineStep | undef
 }
 
 /** Returns the turns that have begun, from the oldest of `since` onwards. */
-export async function readPastTurns(store: StateStore, vmid: number, since: readonly string[]): Promise<readonly StoredGuestTurn[]> {
+export async function readPastTurns(
+  store: StateStore,
+  vmid: number,
+  since: readonly string[],
+  record: MachineRecord | undefined,
+): Promise<readonly StoredGuestTurn[]> {
   const runs = await listRuns(store);
   const first = runs.findIndex((run) => since.includes(run));
   const turns: StoredGuestTurn[] = [];
+  const undoneOutside = record?.outsideRollback?.runs ?? [];
   for (const run of first === -1 ? [] : runs.slice(first)) {
     const stored = await readRun(store, run);
     if (!stored.readable) continue;
@@ -39,9 +47,11 @@ export async function readPastTurns(store: StateStore, vmid: number, since: read
     if (step === undefined || turn === undefined || getStepStatus(step, state) !== 'done') continue;
     turns.push({
       run,
+      beganAtMs: state.beganAtMs,
       stage: getStepStageName(step),
+      isRollbackUnfinished: hasRollbackBegun(turn.node, state) && !wasRolledBack(turn.node, state),
       updates: hasMachineChanged(turn.node, state) ? listSuspectedUpdates(turn, state) : [],
-      undoneRuns: wasRolledBack(turn.node, state) ? (state.guestRollback?.runs ?? [run]) : [],
+      undoneRuns: wasRolledBack(turn.node, state) ? (state.guestRollback?.runs ?? [run]) : undoneOutside.filter((one) => one === run),
     });
   }
   return turns;

@@ -10,11 +10,15 @@ import {
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { isTransientError } from '../../../engine/errors/transient-errors.ts';
 import { automaticRejectionAuthor, mayBeSecurityFix, updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
-import { stripArchitecture } from '../../../model/packages/package-set.ts';
+import { stripArchitecture, type PackageChange } from '../../../model/packages/package-set.ts';
 import { isValidRejectedPackage, type Rejection } from '../../../model/rejected-versions/rejection.ts';
-import { adviseOnTakenBackUpdates } from '../../../model/rejected-versions/rejection-text.ts';
+import {
+  adviseListingSuspects,
+  adviseOnTakenBackUpdates,
+  formatSuspectSet,
+  isSuspectSetNamed,
+} from '../../../model/rejected-versions/rejection-text.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { formatShortList } from '../../../model/text/format.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { formatAutomaticReason, formatRequestedReason } from '../../../compat/rejection-reasons.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
@@ -35,14 +39,12 @@ export async function rejectVersionsOfFailedUpgrade(
     state.guestRollback !== undefined
       ? formatRequestedReason(state.run, isLeftInstalled)
       : formatAutomaticReason(state.run, isLeftInstalled, findFailedPackage(turn, state), installFailure);
-  const origin = { reason, by: automaticRejectionAuthor, atMs: clock.now(), machine };
   // A command that used to fail without harm does not explain the damage.
   const isCommandToBlame = hasCommandOfTurnFailed(turn, state) && (await readRecordBeforeRun(node, context))?.lastTurn?.result !== 'failed';
-  const rejections = listSuspectedUpdates(turn, state)
+  const suspects = listSuspectedUpdates(turn, state)
     // The fixes stay in the command's set, so that the next run installs them without it, however late that run is.
-    .filter((update) => !isCommandToBlame || update.name === updateCommandName || mayBeSecurityFix(update))
-    .map(({ name, to }): Rejection => ({ package: stripArchitecture(name), version: to, ...origin, automatic: true }))
-    .filter((rejection) => isValidRejectedPackage(rejection.package));
+    .filter((update) => !isCommandToBlame || update.name === updateCommandName || mayBeSecurityFix(update));
+  const rejections = toFailedSet(suspects, { reason, atMs: clock.now(), machine });
   // Nothing would show that the work of a command alone has been taken back.
   if (rejections.length === 0 || (isLeftInstalled && rejections.every((one) => one.package === updateCommandName))) return;
   const warn = (headline: string, advice: RichText) => context.record({ type: 'warned', subject: node, headline, advice });
@@ -55,29 +57,47 @@ export async function rejectVersionsOfFailedUpgrade(
       cmd`proxroll reject --machine ${machine} PACKAGE VERSION`,
     );
   }
-  if (state.guestRollback !== undefined)
-    return warn(describeTakenBackSet(rejections), adviseOnTakenBackUpdates(guest.vmid, state.guestRollback.updates));
+  if (state.guestRollback !== undefined) return warn(describeTakenBackSet(rejections), adviseOnTakenBackUpdates(guest.vmid, suspects));
+  const retry = rich`to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: ${cmd`proxroll reject --lift --machine ${machine}`}`;
   await warn(
     describeFailedSet(rejections, installFailure !== undefined && listSuspectedUpdates(turn, state).some(mayBeSecurityFix)),
-    rich`to try ${rejections.every((one) => one.package === updateCommandName) ? 'it' : 'them'} again: ${cmd`proxroll reject --lift --machine ${machine}`}`,
+    isSuspectSetNamed(listPackages(rejections)) ? retry : rich`${adviseListingSuspects(guest.vmid)}; ${retry}`,
   );
 }
 
-function listVersions(set: readonly Rejection[]): readonly string[] {
-  return set.filter((one) => one.package !== updateCommandName).map((one) => `${one.package} ${one.version}`);
+export function toFailedSet(
+  suspects: readonly PackageChange[],
+  origin: Pick<Rejection, 'reason' | 'atMs'> & { readonly machine: string },
+): readonly Rejection[] {
+  const { reason, atMs, machine } = origin;
+  return suspects
+    .map(({ name, to }): Rejection => ({
+      package: stripArchitecture(name),
+      version: to,
+      reason,
+      by: automaticRejectionAuthor,
+      atMs,
+      machine,
+      automatic: true,
+    }))
+    .filter((rejection) => isValidRejectedPackage(rejection.package));
 }
 
-function describeTakenBackSet(set: readonly Rejection[]): string {
-  const versions = listVersions(set);
+function listPackages(set: readonly Rejection[]): readonly Pick<PackageChange, 'name' | 'to'>[] {
+  return set.filter((one) => one.package !== updateCommandName).map((one) => ({ name: one.package, to: one.version }));
+}
+
+export function describeTakenBackSet(set: readonly Rejection[]): string {
+  const versions = listPackages(set);
   if (versions.length === 0) return 'later runs will not run its update command';
   const command = versions.length < set.length ? 'run its update command or ' : '';
-  return `later runs will not ${command}install these versions in it: ${formatShortList(versions)}`;
+  return `later runs will not ${command}install these versions in it: ${formatSuspectSet(versions)}`;
 }
 
 function describeFailedSet(set: readonly Rejection[], isRetried: boolean): string {
-  const versions = listVersions(set);
+  const versions = listPackages(set);
   if (versions.length === 0) return 'its update command is left out for a week';
-  if (isRetried) return `these versions are held back, and later runs try the security fixes again: ${formatShortList(versions)}`;
+  if (isRetried) return `these versions are held back, and later runs try the security fixes again: ${formatSuspectSet(versions)}`;
   const company = versions.length < set.length ? ' together with its update command' : set.length > 1 ? ' together' : '';
-  return `later runs will not install these versions in it${company}: ${formatShortList(versions)}`;
+  return `later runs will not install these versions in it${company}: ${formatSuspectSet(versions)}`;
 }

@@ -43,7 +43,8 @@ async function refuse(...args: Parameters<typeof resolve>): Promise<readonly [st
 
 test('takes back the last update, or all since a named snapshot', async () => {
   const turn = await createUpdatedGuest({ nights: ['snapshot', 'snapshot'] });
-  const { guest, updates, ...rest } = await choose(turn);
+  const { guest, updates, suspects, ...rest } = await choose(turn);
+  assert.deepEqual(suspects, [{ name: 'nginx', from: '2', to: '3', origin: 'Debian' }]);
   assert.deepEqual(rest, {
     title: 'ct 120 (shop)',
     stage: 'guests',

@@ -1,0 +1,14 @@
+/** What Proxmox VE remembers about a guest's snapshots. All times are from the clock of a node. */
+
+/** A task that has succeeded. It does not say which snapshot it was about. */
+export interface SnapshotTask {
+  readonly vmid: number;
+  readonly action: 'snapshot' | 'delsnapshot' | 'rollback';
+  readonly atMs: number;
+}
+
+export interface SnapshotTree {
+  /** The snapshot that was last taken or rolled back to. Deleting a snapshot passes that role on to its own parent. */
+  readonly parent: string | undefined;
+  readonly snapshots: readonly { readonly name: string; readonly parent: string | undefined; readonly atMs: number }[];
+}
