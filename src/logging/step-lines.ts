@@ -29,7 +29,7 @@ export function describeStepEvent(event: StepEvent, state: RunState): string {
 /** The step that deletes a snapshot may also keep it, and has a result only then. */
 function describeSnapshotKeeping(event: StepEvent, step: Step | undefined, state: RunState): string | undefined {
   if (step === undefined || getStepKindWithoutStage(step.kind) !== 'drop-snapshot') return undefined;
-  if (event.type === 'step.done' && event.detail !== undefined) return `did not delete its snapshot (${event.detail})`;
+  if (event.type === 'step.done' && event.detail !== undefined) return `its snapshot stays (${event.detail})`;
   const days = findSnapshotKeeping(state.plan?.machines?.find(({ node }) => node === step.node) ?? { steps: [] })?.days ?? 0;
   return event.type === 'step.started' && days > 0 ? event.why : undefined;
 }

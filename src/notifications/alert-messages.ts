@@ -13,8 +13,10 @@ import {
   describeReminders,
   describeResolution,
   describeUnwatchedAlerts,
+  listLeftSnapshots,
 } from './plain/problems.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
+import { describeLeftSnapshot } from '../model/copies/copy-text.ts';
 
 type Origin = Pick<NotificationMessage, 'cluster' | 'host'>;
 
@@ -34,7 +36,9 @@ export function buildAlertNotifications(
     if (first === undefined) return [];
     const isOpen = describeEnd === undefined;
     const facts = alerts.map((alert) =>
-      isOpen ? describeOpenAlert(alert, atMs) : { name: alert.subject, value: describeEnd(alert.label) },
+      isOpen
+        ? describeOpenAlert(alert, atMs)
+        : { name: alert.subject, value: `${describeEnd(alert.label)}${formatLeftSnapshots([alert])}` },
     );
     const severity = alerts.some(({ alarm }) => alarm.severity === 'error') ? 'error' : 'warning';
     const state = prefix === 'resolved' ? `formerly "${first.label}"` : first.label;
@@ -88,10 +92,16 @@ export function addEndedAlerts(message: NotificationMessage, ended: readonly Ale
   if (ended.length === 0) return message;
   const value = [...new Set(ended.map(({ subject, label }) => `${subject}, ${label}`))].join('; ');
   return {
-    ...addNotificationFact(message, { name: 'resolved', value }),
+    ...addNotificationFact(message, { name: 'resolved', value: `${value}${formatLeftSnapshots(ended)}` }),
     ...(message.plain && { plain: [...describeEndedAlerts(ended), ...message.plain] }),
     followsUp: [...(message.followsUp ?? []), ...listAlarms(ended)],
   };
+}
+
+function formatLeftSnapshots(ended: readonly Alert[]): string {
+  return listLeftSnapshots(ended)
+    .map((left) => `. ${describeLeftSnapshot(left)}`)
+    .join('');
 }
 
 function listAlarms(alerts: readonly Alert[]): readonly Alarm[] {

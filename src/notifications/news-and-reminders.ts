@@ -9,6 +9,7 @@ import { isWorsening, type ProblemKind } from '../model/records/machine-record.t
 import { problemLabels, type MachineProblem } from '../model/records/open-problems.ts';
 import type { AdviceStep } from '../model/text/advice-steps.ts';
 import type { Paragraph } from '../model/notifications/paragraph.ts';
+import type { LeftSnapshot } from '../model/copies/copy-text.ts';
 
 const alertSchema = z.object({
   /**
@@ -51,6 +52,8 @@ export type Alert = Readonly<z.infer<typeof alertSchema>> & {
   readonly remainingProblem?: MachineProblem;
   /** If this alert has ended, the reason why runs now leave its machine out. */
   readonly whyLeftOut?: string | undefined;
+  /** If this alert has ended, the snapshot that its guest keeps nevertheless. */
+  readonly leftSnapshot?: LeftSnapshot;
 };
 export type AlertState = Readonly<z.infer<typeof alertStateSchema>>;
 

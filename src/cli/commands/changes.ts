@@ -29,7 +29,7 @@ export function addTemporaryChangesCliCommand(program: Command, session: CliSess
       ];
       if (lines.length > 0) session.print(lines.join('\n').trimStart());
       else if (lostDrain === undefined) session.print('No temporary changes are in place.');
-      await printRemainingCopies(session, actions);
+      await printRemainingCopies(session, actions, (await session.readConfigFile()).keep_snapshot_days);
     });
 }
 

@@ -23,6 +23,7 @@ import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
 import { isPlannedHold } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { markEndedDoubts } from '../../report/status/ended-doubts.ts';
 import { printShortStatus, printVerboseStatus } from '../output/status-text.ts';
+import { listSnapshotsLeftToOwner } from '../../model/copies/copy-text.ts';
 
 export function addStatusCommand(program: Command, session: CliSession): void {
   program
@@ -86,6 +87,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
           lastStart,
           schedules: schedules ?? [],
           nextRun,
+          leftSnapshots: listSnapshotsLeftToOwner(await actions.readMachineRecords()),
           hasOnlyEndedFailures: newest !== undefined && hasRunFailures(newest) && getProblemExitCode(problems, newest) === Exit.ok,
         });
       if (state === undefined || (isStarting && isRunOver(state)))

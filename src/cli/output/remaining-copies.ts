@@ -1,6 +1,6 @@
 /** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
-import { isRemainingBackup, type CopyRetention } from '../../model/records/guest-copy.ts';
-import { listKeptSnapshots } from '../../model/copies/decide-copies.ts';
+import { isRemainingBackup } from '../../model/records/guest-copy.ts';
+import { decideCopies, type CopyVerdict } from '../../model/copies/decide-copies.ts';
 import { formatBackupRemoval } from '../../stages/os-patching/clients/vzdump.ts';
 import type { CliActions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
@@ -8,49 +8,57 @@ import { listOpenProblems } from '../../model/records/open-problems.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
 import { pluralize } from '../../model/text/format.ts';
-import { formatZonedDateTime } from '../../model/time/time-zone.ts';
 import { formatTitledBlock, wrapWithIndent } from '../../report/terminal/text-layout.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { listUnfinishedRollbacks } from '../../engine/records/run-copies.ts';
+import { describeCopyVerdict } from '../../model/copies/copy-text.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
 
-export async function printRemainingCopies(session: CliSession, actions: CliActions): Promise<void> {
+/** @param keepDays - `keep_snapshot_days`, if the configuration can be read. */
+export async function printRemainingCopies(session: CliSession, actions: CliActions, keepDays?: number): Promise<void> {
   const recorded = (await actions.readMachineRecords()).filter(({ copies = [] }) => copies.length > 0);
   if (recorded.length === 0) return;
   const records = await actions.omitDeletedCopies(recorded);
+  const runs = (await actions.readRuns()).flatMap((stored) => (stored.kind === 'read' ? stored.state : []));
+  const facts = { nowMs: session.environment.clock.now(), ...omitUndefined({ keepDays }) };
+  const decided = records.map((record) => ({
+    record,
+    verdicts: decideCopies(record, { ...facts, rollbacks: listUnfinishedRollbacks(record.title, runs) }),
+  }));
   const format = (advice: RichText): readonly string[] => wrapWithIndent('  ', advice, session.textOptions().width);
   const lines = [
-    ...formatTitledBlock('proxroll has left these snapshots. To delete one:', records.flatMap(listSnapshotRemovals).flatMap(format)),
+    ...formatTitledBlock('proxroll has left these snapshots. To delete one:', decided.flatMap(listSnapshotRemovals).flatMap(format)),
     ...formatTitledBlock(
       'proxroll has left these backups. No retention removes a protected one. To delete one:',
-      records.flatMap(listBackupRemovals).flatMap(format),
+      decided.flatMap(listBackupRemovals).flatMap(format),
     ),
   ];
   if (lines.length > 0) session.print(lines.join('\n'));
   // A folder whose disk is unplugged looks as if its backups had been deleted.
-  const missing = recorded.flatMap(listBackupRemovals).length - records.flatMap(listBackupRemovals).length;
+  const missing = countBackups(recorded) - countBackups(records);
   if (missing > 0) session.printNotice(`proxroll: ${pluralize(missing, 'backup')} could not be found: deleted, or on an unplugged disk`);
 }
 
+function countBackups(records: readonly MachineRecord[]): number {
+  return records.flatMap(({ copies = [] }) => copies.filter(isRemainingBackup)).length;
+}
+
+interface DecidedRecord {
+  readonly record: MachineRecord;
+  readonly verdicts: readonly CopyVerdict[];
+}
+
 /** The snapshots of a destroyed guest have gone with it. */
-function listSnapshotRemovals(record: MachineRecord): readonly RichText[] {
-  const { guest, isGone, copies = [] } = record;
+function listSnapshotRemovals({ record, verdicts }: DecidedRecord): readonly RichText[] {
+  const { guest, isGone, title } = record;
   if (guest === undefined || isGone === true) return [];
-  return copies.flatMap(({ name, backup, state, isReleased, retention }) =>
-    name === undefined || backup !== undefined || state === 'foreign'
+  return verdicts.flatMap((verdict) => {
+    const { name, backup, state } = verdict.copy;
+    return name === undefined || backup !== undefined || state === 'foreign'
       ? []
-      : rich`${isReleased === true ? record.title : describeGuest(record)}${describeSavedState(retention)}${describeKeptSnapshot(record, name)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`,
-  );
-}
-
-function describeSavedState(retention: CopyRetention | undefined): string {
-  return retention?.reason === 'saved-state'
-    ? `, with the data that a rollback has discarded (kept until ${formatZonedDateTime(retention.untilMs)})`
-    : '';
-}
-
-function describeKeptSnapshot(record: MachineRecord, name: string): string {
-  const untilMs = listKeptSnapshots(record).find((copy) => copy.name === name)?.retention?.untilMs;
-  return untilMs === undefined ? '' : `, for taking its update back (kept until ${formatZonedDateTime(untilMs)})`;
+      : rich`${title}, ${describeCopyVerdict(verdict)}${describeOnlyCopyRisk(record)}, on its node: ${cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}`}`;
+  });
 }
 
 function describeOnlyCopyRisk(record: MachineRecord): string {
@@ -58,15 +66,15 @@ function describeOnlyCopyRisk(record: MachineRecord): string {
   return isDamaged ? ' (not before the guest runs, because after a failed rollback the snapshot is the only copy of its disk)' : '';
 }
 
-function listBackupRemovals(record: MachineRecord): readonly RichText[] {
-  return (record.copies ?? []).filter(isRemainingBackup).map(({ name = '', backup: { node } = { node: '' }, state, retention }) => {
-    // A turn may have relied on the administrator's own backup.
-    const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
-    return rich`${describeGuest(record)}${describeSavedState(retention)}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;
-  });
-}
-
-function describeGuest(record: MachineRecord): string {
-  const mayNeedCopy = listOpenProblems([record]).some(({ kind }) => kind === 'damage' || kind === 'doubt' || kind === 'failure');
-  return `${record.title}${mayNeedCopy ? ', which has an open problem and may still need it' : ''}`;
+/** Only the administrator deletes the backups of a destroyed guest. */
+function listBackupRemovals({ record: { title, isGone }, verdicts }: DecidedRecord): readonly RichText[] {
+  return verdicts
+    .filter(({ copy }) => isRemainingBackup(copy))
+    .map((verdict) => {
+      const { name = '', backup: { node } = { node: '' }, state } = verdict.copy;
+      // A turn may have relied on the administrator's own backup.
+      const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
+      const why = isGone === true || state === 'unchecked' ? '' : `, ${describeCopyVerdict(verdict)}`;
+      return rich`${title}${why}, on ${node}${doubt}: ${formatBackupRemoval(node, name)}`;
+    });
 }

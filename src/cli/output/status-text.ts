@@ -16,6 +16,8 @@ import { wrapText } from '../../report/terminal/text-layout.ts';
 import { formatInventorySummary } from '../../report/updates/overview.ts';
 import { printNextScheduledRun, timerOffWarning, type NextScheduledRun } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
+import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
   readonly service: QueryResult<boolean>;
@@ -23,6 +25,7 @@ export interface StatusFacts extends Omit<SiteStatus, 'notes'> {
   readonly lastStart: LastStartAttempt | undefined;
   readonly schedules: readonly ScheduleStatus[];
   readonly nextRun: NextScheduledRun | undefined;
+  readonly leftSnapshots: readonly LeftSnapshot[];
   readonly hasOnlyEndedFailures: boolean;
 }
 
@@ -68,6 +71,9 @@ function listCommonNotes(session: CliSession, facts: StatusFacts): readonly stri
     ...(lastStart === undefined || isStartOfSchedule ? [] : [formatLastRunStartAttempt(lastStart, options)]),
     ...holds.map((hold) => formatHoldBlock(hold, options)),
     ...(inventory.known ? formatGuestHolds(inventory.value.rows, session.environment.clock.now(), options) : []),
+    ...facts.leftSnapshots.flatMap((left) =>
+      wrapText(rich`${describeLeftSnapshot(left)}. ${leftSnapshotAdvice}: ${left.removal}`, options.width),
+    ),
   ];
 }
 

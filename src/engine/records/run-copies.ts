@@ -4,11 +4,12 @@ import { isMachineStep } from '../../model/plan/step.ts';
 import { isSameCopy, isSavedState, type CopyCheck, type GuestCopy } from '../../model/records/guest-copy.ts';
 import { listHeldCopies } from '../../model/copies/held-copies.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
-import type { RunState, StepState } from '../journal/run-state.ts';
+import { isRunOver, type RunState, type StepState } from '../journal/run-state.ts';
 import { findDoubt, listRemainingWorkNotes, unchangedUpdateDetail } from '../turns/remaining-work.ts';
 import { isRestartStep, isStepOfKind, isUpgradeStep } from '../turns/turn-progress.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
 import { listBackupOmissions } from '../../model/plan/protection.ts';
+import type { CopyFacts } from '../../model/copies/decide-copies.ts';
 
 export function addCopiesOfRun(record: MachineRecord, state: RunState): MachineRecord {
   const { title, copies: earlier = [] } = record;
@@ -17,7 +18,9 @@ export function addCopiesOfRun(record: MachineRecord, state: RunState): MachineR
   const checks = (state.copyChecks ?? []).slice(knownChecks).flatMap(({ subject, copy }) => (subject === title ? copy : []));
   if (used === undefined && checks.length === 0) return record;
   const all = used === undefined || earlier.some((copy) => isSameCopy(copy, used)) ? earlier : [...earlier, used];
-  return { ...record, copies: checks.reduce((copies, check) => applyCopyCheck(copies, check, state.lastAtMs), all) };
+  const checked = checks.reduce((copies, check) => applyCopyCheck(copies, check, state.lastAtMs), all);
+  const isWayBack = (copy: GuestCopy): boolean => used?.backup !== undefined && isSameCopy(copy, used) && hasChangedSoftware(title, state);
+  return { ...record, copies: checked.map((copy) => (isWayBack(copy) ? { ...copy, precedesUpdate: true } : copy)) };
 }
 
 /** Returns the names of the copies that lead back to before the guest's turn, with the one that the turn has used last. */
@@ -36,6 +39,15 @@ export function forgetForeignCopies(record: MachineRecord): MachineRecord {
   return record.copies === undefined
     ? record
     : { ...record, copies: record.copies.filter((copy) => copy.state !== 'foreign' || isNeeded(copy)) };
+}
+
+/** Lists the rollbacks of the guest that a person has asked for in these runs, and that may still go on. */
+export function listUnfinishedRollbacks(title: string, runs: readonly RunState[]): NonNullable<CopyFacts['rollbacks']> {
+  return runs.flatMap((state) =>
+    state.guestRollback?.title !== title || isRunOver(state) || state.nodesDone.some(({ node }) => node === title)
+      ? []
+      : { run: state.run, copy: state.guestRollback.snapshot },
+  );
 }
 
 function listSteps(machine: string, { steps, droppedSteps }: RunState): readonly StepState[] {
@@ -65,8 +77,10 @@ export function applyCopyCheck(copies: readonly GuestCopy[], check: CopyCheck, n
   if (state === 'deleting') return copies;
   const others = copies.filter((copy) => !isSameCopy(copy, check));
   if (state === 'gone') return others;
-  const { advice, isObsolete, isReleased, retention, problemSinceMs = nowMs } = copies.find((copy) => isSameCopy(copy, check)) ?? {};
-  const known = omitUndefined({ advice, isObsolete, isReleased, problemSinceMs: check.problem && problemSinceMs });
+  const before = copies.find((copy) => isSameCopy(copy, check));
+  const { advice, isObsolete, isReleased, precedesUpdate, hasKeepSetting, retention, problemSinceMs = nowMs } = before ?? {};
+  const flags = { isObsolete, isReleased, precedesUpdate, hasKeepSetting };
+  const known = omitUndefined({ advice, ...flags, problemSinceMs: check.problem && problemSinceMs });
   return [...others, { ...omitUndefined({ retention }), ...check, state, ...known }].sort((a, b) => a.atMs - b.atMs);
 }
 

@@ -36,6 +36,7 @@ import { reviewIgnoredShutdown } from '../../model/records/ignored-shutdown.ts';
 import { findNodeInMaintenance } from '../drained-node.ts';
 import { markUncheckedRepositories } from './unchecked-repositories.ts';
 import { findMissingBackups, markMissingBackups } from './missing-backups.ts';
+import { getGuestSettings } from '../../config/machine-settings.ts';
 
 /** What is gone at a first inspection this soon after a run was removed by that run, and not by the administrator. */
 const afterRunMs = 15 * 60_000;
@@ -68,9 +69,21 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
   };
   await updateMachineRecords(
     runtime.ports,
-    (records) => records.map((record) => reviewAutostart(reviewShutdown(update(record), cluster), cluster)),
+    (records) =>
+      records.map((record) => noteKeepSetting(reviewAutostart(reviewShutdown(update(record), cluster), cluster), cluster, runtime)),
     cluster,
   );
+}
+
+/** The setting can depend on a guest's tags and pool, which `status` and the messages do not read. */
+function noteKeepSetting(record: MachineRecord, cluster: ClusterState, { config }: Runtime): MachineRecord {
+  const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === record.guest?.vmid);
+  if (record.copies === undefined || guest === undefined || guest.name === '') return record;
+  const isKept = getGuestSettings(config, guest).snapshot === 'keep';
+  const copies = record.copies.map(({ hasKeepSetting: _setting, ...copy }) =>
+    isKept && copy.backup === undefined ? ({ ...copy, hasKeepSetting: true } as const) : copy,
+  );
+  return { ...record, copies };
 }
 
 function reviewAutostart(record: MachineRecord, cluster: ClusterState): MachineRecord {

@@ -1,39 +1,190 @@
-/** Derives when the copies that stay for a fixed time end: the snapshots of verified updates, and what rollbacks have saved. */
+/**
+ * Decides for each of a guest's snapshots and backups whether it stays, why, and until when. Whatever deletes a copy, or says how long it
+ * stays, reads this decision.
+ */
 import { isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.ts';
-import { listHeldCopies } from './held-copies.ts';
 import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
+import { listCopiesHeldForDamage, listHeldCopies } from './held-copies.ts';
 
-const maxKeptSnapshots = 2;
+export { listCopiesHeldForDamage };
+
+export interface CopyFacts {
+  readonly nowMs: number;
+  /** `keep_snapshot_days`. Lowering it brings a date forward, but raising it moves none. Without it, the recorded dates apply. */
+  readonly keepDays?: number;
+  /** True with `snapshot: keep`. By default, the setting that the last refresh has recorded applies. */
+  readonly keepsSnapshot?: boolean;
+  /** The current run. Its copy is the newest even if a clock was set back. */
+  readonly run?: string;
+  /** Set while the guest's turn in that run ends, and decides about its own snapshot. */
+  readonly turnEnd?: TurnEnd;
+  /** The unfinished rollbacks that a person has asked for, each with the name of the copy to which it returns. */
+  readonly rollbacks?: readonly { readonly run: string; readonly copy: string }[];
+  readonly corruptBackups?: readonly string[];
+  /** True if a snapshot would fill the guest's pool or keep the guest from moving. */
+  readonly isSnapshotInTheWay?: boolean;
+}
+
+/** `keepDays` is 0 if the turn has changed nothing, has been undone, or was planned to keep no snapshot. */
+export type TurnEnd = { readonly kind: 'doubtful' | 'command-failed' } | { readonly kind: 'passed'; readonly keepDays: number };
+
+/**
+ * | reason           | the copy                                                        | stays until                           |
+ * | ---------------- | --------------------------------------------------------------- | ------------------------------------- |
+ * | `not-own`        | is not known to be proxroll's                                   | the administrator deletes it          |
+ * | `rollback`       | is the source or the save of an unfinished rollback             | that has ended                        |
+ * | `damage`         | is from before the first damage or doubt                        | the guest is repaired or accepted     |
+ * | `saved-state`    | has what a rollback has discarded                               | its date                              |
+ * | `kept-snapshot`  | is from before an update that has passed                        | its date, or two more updates         |
+ * | `failure`        | is from before the first failed update                          | an update works                       |
+ * | `owner`          | is the newest snapshot of a bad update, with `snapshot: keep`   | the administrator deletes it          |
+ * | `repair`         | is from before damage that has been repaired or accepted        | the next update                       |
+ * | `newest`         | is the newest                                                   | the next one                          |
+ * | `last-update`    | is the backup from before the last update that changed anything | its date                              |
+ * | `restart`        | is from before an upgrade whose restart is still to come        | that restart                          |
+ * | `turn`           | is the current run's snapshot                                   | its turn, or else the next run, ends it |
+ */
+export type ReasonToStay =
+  | 'not-own'
+  | 'rollback'
+  | 'damage'
+  | 'saved-state'
+  | 'kept-snapshot'
+  | 'failure'
+  | 'owner'
+  | 'repair'
+  | 'newest'
+  | 'last-update'
+  | 'restart'
+  | 'turn';
+
+export type ReasonToGo = 'in-the-way' | 'expired' | 'replaced' | 'needless';
+
+type Fate =
+  | { readonly stays: true; readonly reason: ReasonToStay; readonly untilMs?: number }
+  | { readonly stays: false; readonly reason: ReasonToGo };
+
+export type CopyVerdict = Fate & { readonly copy: GuestCopy };
+
+/** This many copies stay without a date, unless more are held. As many snapshots stay with one. */
+export const maxCopiesOfKind = 2;
+/** Beyond this, only the newest of the kept snapshots stays. */
 const maxCopiesOfGuest = 4;
 const dayMs = 24 * 3_600_000;
 
-export function getKeptUntilMs({ atMs }: Pick<GuestCopy, 'atMs'>, keepDays: number): number {
-  return atMs + keepDays * dayMs;
+/** The verdicts are in the order of the record's copies. For each, the first rule that applies decides. */
+export function decideCopies(record: MachineRecord, facts: CopyFacts): readonly CopyVerdict[] {
+  const { copies = [] } = record;
+  const { corruptBackups = [], run, turnEnd } = facts;
+  const isCorrupt = ({ name = '' }: GuestCopy): boolean => corruptBackups.includes(name);
+  // Parts of a corrupt backup can still be restored, so it goes when an intact one would. But it takes the place of no other copy.
+  const intact = { ...record, copies: copies.filter((copy) => !isCorrupt(copy)) };
+  const decide = (copy: GuestCopy): Fate => {
+    const rivals = isCorrupt(copy) ? record : intact;
+    const isOfRun = copy.run === run && copy.backup === undefined && copy.retention === undefined;
+    if (!isOwnCopy(copy) && !(copy.state === 'unchecked' && copy.retention !== undefined)) return stay('not-own');
+    if (isOfRun && turnEnd !== undefined) return decideAtTurnEnd(copy, turnEnd, facts);
+    if (isUsedByRollback(copy, record, facts)) return stay('rollback');
+    if (listCopiesHeldForDamage(rivals).includes(copy)) return stay('damage');
+    if (isSavedState(copy)) return stayUntil('saved-state', copy.retention?.untilMs ?? 0, facts);
+    if (copy.retention !== undefined) return decideKeptSnapshot(copy, rivals, facts);
+    return findReasonWithoutDate(copy, rivals, facts) ?? (isOfRun ? stay('turn') : go('needless'));
+  };
+  return copies.map((copy) => ({ ...decide(copy), copy }));
 }
 
-export function listCopiesHeldForDamage(record: MachineRecord): readonly GuestCopy[] {
-  return listHeldCopies({ ...record, unverified: listUnpassedTurns(record), unfinished: [], recheck: undefined });
+function stay(reason: ReasonToStay): Fate {
+  return { stays: true, reason };
 }
 
-/** Lists them oldest first. A snapshot whose update has turned out to be bad or doubtful is held instead, for as long as that lasts. */
+function go(reason: ReasonToGo): Fate {
+  return { stays: false, reason };
+}
+
+function stayUntil(reason: ReasonToStay, untilMs: number, { nowMs }: CopyFacts): Fate {
+  return nowMs < untilMs ? { stays: true, reason, untilMs } : go('expired');
+}
+
+/** After a doubtful verification or a failed `update` command, there may be damage that no check sees. */
+function decideAtTurnEnd({ atMs }: GuestCopy, end: TurnEnd, facts: CopyFacts): Fate {
+  if (end.kind !== 'passed') return stay(end.kind === 'doubtful' ? 'damage' : 'failure');
+  const days = Math.min(end.keepDays, facts.keepDays ?? Infinity);
+  return days === 0 ? go('needless') : stayUntil('kept-snapshot', atMs + days * dayMs, facts);
+}
+
+/** After a restore has failed, its save may be all that is left of the guest's last state. */
+function isUsedByRollback(copy: GuestCopy, record: MachineRecord, { rollbacks = [] }: CopyFacts): boolean {
+  if (!isSavedState(copy)) return rollbacks.some((rollback) => rollback.copy === copy.name);
+  const isBackup = (name: string | undefined): boolean =>
+    record.copies?.some((one) => one.name === name && one.backup !== undefined) === true;
+  const failedRestores = listUnpassedTurns(record).filter(({ copies }) => isBackup(copies.at(-1)));
+  return [...rollbacks, ...failedRestores].some(({ run }) => run === copy.run);
+}
+
+function sortByAge(copies: readonly GuestCopy[], { run }: CopyFacts): readonly GuestCopy[] {
+  return [...copies].sort((a, b) => Number(a.run === run) - Number(b.run === run) || a.atMs - b.atMs);
+}
+
+function getEndMs(copy: GuestCopy, { keepDays = Infinity }: CopyFacts): number {
+  return Math.min(copy.retention?.untilMs ?? Infinity, isSavedState(copy) ? Infinity : copy.atMs + keepDays * dayMs);
+}
+
+/** The newest is the way back from the last update, so it never gives way to another copy. */
+function decideKeptSnapshot(copy: GuestCopy, record: MachineRecord, facts: CopyFacts): Fate {
+  if (facts.isSnapshotInTheWay === true) return go('in-the-way');
+  const held = listCopiesHeldForDamage(record);
+  const lasting = (record.copies ?? []).filter(
+    (other) => isOwnCopy(other) && (other.retention === undefined || held.includes(other) || facts.nowMs < getEndMs(other, facts)),
+  );
+  const kept = lasting.filter((other) => other.retention !== undefined && !isSavedState(other) && !held.includes(other));
+  const excess = Math.max(kept.length - maxCopiesOfKind, lasting.length - maxCopiesOfGuest, 0);
+  const isReplaced = sortByAge(kept, facts).slice(0, -1).slice(0, excess).includes(copy);
+  return isReplaced ? go('replaced') : stayUntil('kept-snapshot', getEndMs(copy, facts), facts);
+}
+
+function findReasonWithoutDate(copy: GuestCopy, record: MachineRecord, facts: CopyFacts): Fate | undefined {
+  const own = sortByAge(
+    (record.copies ?? []).filter((other) => isOwnCopy(other) && other.retention === undefined),
+    facts,
+  );
+  const isSpared = ({ backup, isReleased, hasKeepSetting }: GuestCopy): boolean =>
+    (facts.keepsSnapshot ?? hasKeepSetting) === true && backup === undefined && isReleased !== true;
+  const newest = own.filter((other) => other.isObsolete !== true || isSpared(other)).slice(-1);
+  const held = listHeldCopies(record).filter(isOwnCopy);
+  const isBeforeRestart = copy.name !== undefined && copy.name === record.copyBeforeRestart;
+  if (listHeldCopies({ ...record, unverified: [], recheck: undefined }).includes(copy) && held.includes(copy)) return stay('failure');
+  if (newest.includes(copy) && isSpared(copy) && !isBeforeRestart) return stay('owner');
+  if (held.includes(copy)) return stay('repair');
+  if (newest.includes(copy)) return stay('newest');
+  if (isBeforeRestart && new Set([...held, ...newest]).size < maxCopiesOfKind) return stay('restart');
+  // A night on which an `update` command finds nothing makes a newer backup too, but that one is no way back.
+  const untilMs = copy.atMs + (facts.keepDays ?? 0) * dayMs;
+  const isLastUpdate = own.filter(({ precedesUpdate }) => precedesUpdate === true).at(-1) === copy;
+  return isLastUpdate && (facts.keepDays ?? 0) > 0 && facts.nowMs < untilMs ? { stays: true, reason: 'last-update', untilMs } : undefined;
+}
+
+/** Returns true for a backup that may make room for the backup before the guest's next update. */
+export function givesWayToNextBackup({ stays, reason }: CopyVerdict): boolean {
+  return !stays || reason === 'newest' || reason === 'last-update' || reason === 'restart';
+}
+
+function select(verdicts: readonly CopyVerdict[], matches: (verdict: CopyVerdict) => boolean): readonly GuestCopy[] {
+  return verdicts.filter(matches).map(({ copy }) => copy);
+}
+
+/** Lists the copies that a date ends, oldest first. These are also deleted between runs. */
 export function listTimedCopies(record: MachineRecord): readonly GuestCopy[] {
-  const timed = (record.copies ?? []).filter((copy) => copy.retention !== undefined && (isOwnCopy(copy) || copy.state === 'unchecked'));
-  return timed.filter((copy) => !listCopiesHeldForDamage(record).includes(copy));
+  const isTimed = ({ copy, stays, untilMs }: CopyVerdict & { readonly untilMs?: number }): boolean =>
+    copy.retention !== undefined && (!stays || untilMs !== undefined);
+  return select(decideCopies(record, { nowMs: 0 }), isTimed);
+}
+
+/** Lists the timed copies that are due to go. */
+export function listExpiredCopies(record: MachineRecord, nowMs: number, keepDays: number): readonly GuestCopy[] {
+  return select(decideCopies(record, { nowMs, keepDays }), ({ copy, stays }) => !stays && copy.retention !== undefined);
 }
 
 /** Lists the snapshots that give way to whatever they would obstruct. */
 export function listKeptSnapshots(record: MachineRecord): readonly GuestCopy[] {
-  return listTimedCopies(record).filter((copy) => !isSavedState(copy));
-}
-
-/** @param keepDays - The present setting, which may have been lowered since a snapshot was kept. */
-export function listExpiredCopies(record: MachineRecord, nowMs: number, keepDays: number): readonly GuestCopy[] {
-  const timed = listTimedCopies(record);
-  const due = timed.filter(
-    (copy) => nowMs >= (copy.retention?.untilMs ?? Infinity) || (!isSavedState(copy) && nowMs >= getKeptUntilMs(copy, keepDays)),
-  );
-  const kept = listKeptSnapshots(record).filter((copy) => !due.includes(copy));
-  const total = (record.copies ?? []).filter((copy) => isOwnCopy(copy) && !due.includes(copy)).length;
-  const replaced = kept.slice(0, Math.max(0, kept.length - maxKeptSnapshots, total - maxCopiesOfGuest));
-  return timed.filter((copy) => due.includes(copy) || replaced.includes(copy));
+  return select(decideCopies(record, { nowMs: 0, isSnapshotInTheWay: true }), ({ reason }) => reason === 'in-the-way');
 }

@@ -1,6 +1,6 @@
-/** Derives which of a guest's copies lead back to before a failure. Nothing may delete these. */
+/** Derives which of a guest's copies lead back to before a failure. `decideCopies` says how long that keeps them. */
 import { isOwnCopy, type GuestCopy } from '../records/guest-copy.ts';
-import type { MachineRecord } from '../records/machine-record.ts';
+import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import type { UnverifiedTurn } from '../records/turn-facts.ts';
 
 /**
@@ -25,4 +25,8 @@ export function listHeldCopies({ copies = [], unverified = [], unfinished = [], 
     unknown,
   ].flat();
   return copies.filter((copy) => held.includes(copy));
+}
+
+export function listCopiesHeldForDamage(record: MachineRecord): readonly GuestCopy[] {
+  return listHeldCopies({ ...record, unverified: listUnpassedTurns(record), unfinished: [], recheck: undefined });
 }

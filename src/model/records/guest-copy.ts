@@ -41,6 +41,10 @@ export const guestCopySchema = z.object({
   isObsolete: z.literal(true).optional(),
   /** True if its own turn has left the guest healthy, so that not even `snapshot: keep` spares it. */
   isReleased: z.literal(true).optional(),
+  /** True for a backup after which its turn has changed the guest's software. */
+  precedesUpdate: z.literal(true).optional(),
+  /** True for a snapshot if the last refresh has found `snapshot: keep` for its guest. */
+  hasKeepSetting: z.literal(true).optional(),
   problem: z.object({ summary: z.string(), nextStep: richTextSchema }).optional(),
 });
 

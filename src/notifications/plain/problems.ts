@@ -8,6 +8,8 @@ import { describeProblem, getShortName, worksAfterRollback } from '../../report/
 import type { Alert } from '../news-and-reminders.ts';
 import { capitalize, toInstructions } from '../../model/text/sentences.ts';
 import { buildParagraph, describeMachines, groupBy } from './sentences.ts';
+import { describeLeftSnapshot, leftSnapshotAdvice, type LeftSnapshot } from '../../model/copies/copy-text.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 /** A mail explains this many different cases of a group, and only names the other machines. */
 const maxMembers = 8;
@@ -171,8 +173,19 @@ const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates
   copy: ['no longer has a leftover snapshot or backup', 'no longer have a leftover snapshot or backup'],
 };
 
-/** The end of one problem must not read like an all-clear for a machine that has another. */
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {
+  const snapshots = listLeftSnapshots(ended).map((left) =>
+    buildParagraph('minor', describeLeftSnapshot(left), [], rich`${leftSnapshotAdvice}: ${left.removal}`),
+  );
+  return [...describeEnds(ended), ...snapshots];
+}
+
+export function listLeftSnapshots(ended: readonly Alert[]): readonly LeftSnapshot[] {
+  return [...new Set(ended.flatMap(({ leftSnapshot }) => leftSnapshot ?? []))];
+}
+
+/** The end of one problem must not read like an all-clear for a machine that has another. */
+function describeEnds(ended: readonly Alert[]): readonly Paragraph[] {
   const firstSchedule = ended.find(({ source }) => source !== 'machine')?.subject;
   return groupStatements(
     groupBy(ended, ({ subject }) => subject).map(
@@ -204,7 +217,7 @@ export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph
 }
 
 export function describeResolution(ended: readonly Alert[], nowMs: number): readonly Paragraph[] {
-  const isSettled = ended.every(({ remaining }) => remaining === undefined);
+  const isSettled = ended.every(({ remaining, leftSnapshot }) => remaining === undefined && leftSnapshot === undefined);
   const remaining = ended.flatMap(({ remainingProblem }) => remainingProblem ?? []);
   // The sentence about an end already names what remains, so it stays the subject.
   const details = describeEarlierProblems(remaining, nowMs).map((one): Paragraph => ({ ...one, level: 'known' }));

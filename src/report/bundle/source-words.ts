@@ -102,44 +102,45 @@ choose chooses chosen chown chrony chronyc cicustom cifs clean clean-up clean-up
 clear-groups cleared clears clevis client client-authentication client-timeout clients clients-since-snapshot clipboard clock
 clocks clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-hold cluster-network cluster.fw
 cluster.held cluster.unready cluster_name clusters cmd cmdline cn cntrltype coalesce code codename codes collation collect
-collection collector.textfile.directory color column combine come comes comm command command-line command-only commandfailederror
-commandranges commands commandtimeoutsms.file commas common community community-script community-scripts compare compared compares
-compareversions comparing complete complete-handover completed completes completion completions component components compose
-compress concat conditiontimestamp conf config config-files config-names config.image config.yaml config_version configs
-configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting
-conflicts connect connect-timeout connected connecting connection connections consider considers console consoles const
-consumers-stopped cont contact contain container containers contains content content-dirs content-disposition content-type
-continue continues contradicts control controller convenient convert copied copies copy copy-web-certificate copy.checked
-copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice
-corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters
-counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates createtxg
-createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d
-crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
-daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database
-databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates
-datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline
-deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
-debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided
-decides decision decisions declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool
-del delay delayed delete deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend
-dependant dependants dependencies dependency depends deploy described describes description despite destroy destroyed destructive
-detached detail details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ
-differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname
-disable disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards
-disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt
-disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams
-dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down
-down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg
-dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused drained draining
-drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain
-dropped-hook dry dry-run dsa duckdb due duke dumb dump duplicate durations during dynamic e eacces each earlier earlier-run early
-earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect
-efi egg eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en
-en-gb enable enabled enabled-runtime enabling encrypted encryption end end-of-support ended ending ends enforcing enlarge enoent
-enotdir enough enrolled ensurepip enter entering enterprise entries entry entrypoint env environ environment environments eof eol
-eol-lts eol-server epoch epochnum eq eqs equals err err-data err-truncated error error-on errors es esac essential established
-estimate estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event events ever every everything
-evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded excludedpaths excludes excluding
+collection collector.textfile.directory color column combine come comes comm command command-failed command-line command-only
+commandfailederror commandranges commands commandtimeoutsms.file commas common community community-script community-scripts
+compare compared compares compareversions comparing complete complete-handover completed completes completion completions
+component components compose compress concat conditiontimestamp conf config config-files config-names config.image config.yaml
+config_version configs configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming
+conflict conflicting conflicts connect connect-timeout connected connecting connection connections consider considers console
+consoles const consumers-stopped cont contact contain container containers contains content content-dirs content-disposition
+content-type continue continues contradicts control controller convenient convert copied copies copy copy-web-certificate
+copy.checked copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link
+corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost costly could count
+counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates
+createtxg createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup
+cryptsetup-keys.d crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d
+d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err daemon_old_version daemons daily damage damaged
+dashboard_debug data data-raw data-server database databases datacenter datacenter.cfg datallowconn dataset datastore
+datastore.prune datastores datcollate datcollversion date dates datname day days db db3 dbus dbus-broker dc dcf dd
+deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest deadlines.reboot
+deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring
+debian-based debian_frontend debug debuglevel decide decide-again decided decides decision decisions declared declined
+decrypt_keyctl deep default default-release defaults defined degraded degraded-pool del delay delayed delete deleted
+deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants dependencies
+dependency depends deploy described describes description despite destroy destroyed destructive detached detail details detected
+determine determined dev device device-roles device-stats devices devmgr df did die diff differ differences different differing
+differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname disable disable-locks
+disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards disconnected disconnects discord
+discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids disrupt disruption disrupts dist
+dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams dnf-upgrade dns do docker
+docker-compose docs documentation does doing domain done doors doubt doubtful dovecot dovecot-core down down-with-dependants
+downgrade downgraded download download-only downloaded downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec
+dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused drained draining drains drbd drbdsetup drhd
+drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry dry-run dsa duckdb
+due duke dumb dump duplicate durations during dynamic e eacces each earlier earlier-run early earned ec ec_paramgen_curve
+ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited ef efbig effect efi egg eight eiq eisdir
+either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty emptying en en-gb enable enabled
+enabled-runtime enabling encrypted encryption end end-of-support ended ending ends enforcing enlarge enoent enotdir enough
+enrolled ensurepip enter entering enterprise entries entry entrypoint env environ environment environments eof eol eol-lts
+eol-server epoch epochnum eq eqs equals err err-data err-truncated error error-on errors es esac essential established estimate
+estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event events ever every everything evidence
+exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded excludedpaths excludes excluding
 exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable execute executed executes
 executing exist exists exit exitcode exited expand expands expect expected expects expire expired expires explain export exporter
 exporter-flag exporter_build_info exporters exposes exposure.json ext4 extendedkeyusage extension extensions external extfile
@@ -172,56 +173,56 @@ home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started h
 host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour
 hours household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd id id_ed25519
 id_like id_net_name identified identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores
-ignoresigpipe image images images.filter implicit import important imported impossible in in-flight in-progress in-use inactive
-inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
-indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd
-input input-data inrelease insecure inside inspect inspected inspection inst install installation installed installed.find
-installed.includes installed.known installed.value installed_version installedpackagesquery installing installs installtime
-instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret
-interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip
-ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub
-iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it item items iterations its itself j job
-job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled journals json judged
-judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeping keeps keepsrunning kept kept-back
-kernel kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial
-kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value
-kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings
-keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts knownvalue knows
-kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large large_omap_objects larger largest last
-last-check last-copy last-start.json lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead
-lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-out left-to-ha leftover leftovers legacy
-length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts
-lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent
-limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger
-link linkaddresses linked links linstor linux linux-headers linux-image linux-image-amd64 list list-backups list-boots list-jobs
-list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow
-lists listsnapshot little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader
-loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan
-loan.returned loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost
-lockdown locked locked-out locks lockwait log log-read logfiles logged logger logging logicalreferenced login loginctl logins
-loglevelmax logout logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost
-lost-after-command lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks
-luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
-lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-hold machine-version machines machines.json
-machines.name.host made madison mail mail-from mail-rcpt mailerror main mainpid maintainer maintainers maintenance
-maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
-manage managed management manager manager_status managers manages manual manual-restart manually manualnode many
-many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto
-mark-decided marked marks masked master match matchall matched matches matching matters max max-protected-backups max-time max_mds
-max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum mdb mdd mds
-mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet memavailable
-member members membership memory memory_reserve_percent memorybytes memtotal menu merge mergedconfig mergerfs mess message
-message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency mgr_module_error
-mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating migration
-migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes mirror mirrors misplaced miss missed
-missing missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify
-modularitylabel module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down
-mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts
-mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath multipathd must muted mv my n
-naccept name name-server name.key named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly necessary
-need needed needed_kib neededdevices needrestart needrestart-ver needs needs-operator needs-repair needs-restart needsrestart
-negative neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks never
-never-include-phased-updates neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots
+ignoresigpipe image images images.filter implicit import important imported impossible in in-flight in-progress in-the-way in-use
+inactive inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1
+indexes indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init
+initramfs initrd input input-data inrelease insecure inside inspect inspected inspection inst install installation installed
+installed.find installed.includes installed.known installed.value installed_version installedpackagesquery installing installs
+installtime instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet
+interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id
+invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested is_running isbookmark iscertain iscsi
+iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isroutine issue issued issuer issues it item items iterations its
+itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled
+journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeping keeps
+keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinned
+kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage
+kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools
+key keyid keylocation keyout keyring keyrings keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know
+known known_hosts knownvalue knows kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large
+large_omap_objects larger largest last last-check last-copy last-start.json last-update lasted lasting lasts late later later-run
+latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left
+left-out left-to-ha leftover leftovers legacy length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod
+libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms
+limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent
+line line.trim lines lines.indexof lines.slice linger link linkaddresses linked links linstor linux linux-headers linux-image
+linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers
+listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration
+live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
+loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm
+local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked locked-out locks lockwait log
+log-read logfiles logged logger logging logicalreferenced login loginctl logins loglevelmax logout logs lone long long-term longer
+longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command lost-race lost-start lost_agent_lock
+lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks luksdump lvcreate lvextend lvm lvmconfig lvmthin
+lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test
+mac machine machine-hold machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror
+main mainpid maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major
+majority make makecache makes makestep making man manage managed management manager manager_status managers manages manual
+manual-restart manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps
+mariadb mariadb-server mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
+max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart
+mayhaveendedearlier mb md5 md5sum mdb mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means
+meant meantime meanwhile media meet memavailable member members membership memory memory_reserve_percent memorybytes memtotal menu
+merge mergedconfig mergerfs mess message message_id messages meta metadata metadataprofile method metrics metrics.json mgr
+mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks
+migrated migrates migrating migration migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes
+mirror mirrors misplaced miss missed missing missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin
+mode model models modify modularitylabel module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big
+mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status mounted
+mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath multipathd must
+muted mv my n naccept name name-server name.key named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly
+necessary need needed needed_kib neededdevices needless needrestart needrestart-ver needs needs-operator needs-repair
+needs-restart needsrestart negative neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks
+never never-include-phased-updates neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots
 newermt newest newest-on-zfs newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime nf nfc nfs
 nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run no-all-versions no-answer no-block no-checks
 no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-refresh
@@ -231,7 +232,7 @@ node-health node-id node-maintenance node-rollback node.done node.drained node.j
 nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodev nodown noerror nofail nofailback
 nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive noout noproxy nor norebalance
 norecover normal normally noscrub nosnaptrim nosuffix nosuid not not-after not-allowed-nodes not-approved not-back not-drained
-not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-quorate not-ready
+not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted not-now not-own not-quorate not-ready
 not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent
 notification notifications notify notime notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host
 npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric
@@ -353,7 +354,7 @@ thin_pool_autoextend_threshold thing things thinpool thinpools third third-party
 thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off
 timer-property timer-was-off timers timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals
 to to_jsonb today together token told told-ahead tolerate tolerated tomorrow too too-long too-many too-much-output too-old
-too_few_pgs took tool tools top top-most total touch towards tpm tpm2-pin tr tracking tracks traffic transaction transfer
+too-slow too_few_pgs took tool tools top top-most total touch towards tpm tpm2-pin tr tracking tracks traffic transaction transfer
 transfers transient transport trap treated tree trial trial.failed trial.list trial.sources tried tries trigger triggeredby
 triggers trixie trouble troubles true truenas truncated trust trust-model trusted trusts try try-kernel trying ts tteck tu1 tue
 tuesday tunnel turn turn.doubtful turn.interrupted turn.skipped turn.undone turned turning turns twelve twice two two-factor
@@ -404,43 +405,44 @@ calendars call called can canaries canary candidate cannotMove capacity cause ca
 change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges
 clockOffsetMs clockSynchronised cloneOf clones cluster clusterHolds clusterName code codename codenames command comment
 commitsTurn companions completedMachines component components condition config configKey configured configuredLinks configuredName
-content contentType continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks count counter counts
-countsFromMs coverage cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data
-dataAsOfMs dataServer dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools
-dependants describeRemedy description destination detail device devices differences digest diskUuids disks displacedGuests
-disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during
-earlierHaErrors effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event
-everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode
-expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures externalFailure facts failback
-failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault
-faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs findStartAfter finding findings fingerprint
-finishedUnits firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode followsUp
-followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs fstab gaps gate gateway gid
-givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown guestsInterrupted ha
-haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded
-hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages
-hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid
-hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel
-holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index
-indirect indispensableHosts inherited injection installFailure installed installedAtS installedOn installedVersion installs
-insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly
-isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred
-isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
-isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel
-isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode
-isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange
-isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall
-isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved isRestartDue isRetry isRollback isRollbackLockedOut
-isRoutine isSavePartial isSaved isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isStartedByReboot isStopped
-isSudoRefusal isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown
-isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs
-keeping keepsPin keepsRunning kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes
-kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels
-lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease
-lastListRefresh lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead
-leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links
-listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain
-lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+content contentType continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks corruptBackups count
+counter counts countsFromMs coverage cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage
+damagedNodes data dataAsOfMs dataServer dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared
+degradedPools dependants describeRemedy description destination detail device devices differences digest diskUuids disks
+displacedGuests disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs
+dueRestart during earlierHaErrors effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error
+errorMs errors event everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable
+exhausted exitCode expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures
+externalFailure facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback
+fallbacks fastRestarts fault faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs findStartAfter finding
+findings fingerprint finishedUnits firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode
+followsUp followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freeze from fromMinute fromMs fstab gaps gate
+gateway gid givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown
+guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork
+hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks
+hasIntervals hasKexec hasMessages hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph hasOwnEntrypoint
+hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy
+history hold holds holdsKernel holdsRoot home hook hooks hop host hostKey how hugepages id ignoreWindows inQuorum inUseAtMs
+includesKernel incomplete index indirect indispensableHosts inherited injection installFailure installed installedAtS installedOn
+installedVersion installs insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark
+isCertain isCommandOnly isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled
+isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual
+isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled
+isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isManual isMention isMigratedLive
+isMoved isNamed isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot
+isPinnedSelection isPlanChange isPlanned isPreparing isPresent isProtected isQemuRolledBack isRecovering isRefresh
+isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved
+isRestartDue isRetry isRollback isRollbackLockedOut isRoutine isSavePartial isSaved isShutdownScheduled isShuttingDown
+isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot isStopped isSudoRefusal isSystemdRunning isTargetSuspect
+isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown isUnresponsive isUnverified isUnwatched isUp
+isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepDays keeping keepsPin keepsRunning
+keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes kernelDecisions
+kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels lackedSnapshotSpace lacks
+lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
+lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadDays
+leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links listed
+listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS
+lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
 manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers matches maxProtectedBackups
 maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members
 membership memory memoryBytes metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow
@@ -462,27 +464,27 @@ queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks readAt
 rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
 rebooted recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused
 refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered
-removals removed replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request
-requested requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons
-restartRisks restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun
-riskFacts role rollback rollbackMode rollbackPin rollbackTo roomBytes root routes row rows ruleId rules run runAtMs runOutcome
-running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled save
-savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections selector
-selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings
-settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid
-silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
-skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName
-snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp
-standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn
-step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck
-stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag
-tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
+removal removals removed replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository
+request requested requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft
+restartReasons restartRisks restarted restartingUnits restarts restoresNode result resumedByTimer resumedPauses resumesAtMs
+returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root routes row rows ruleId rules
+run runAtMs runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel
+safe sampled save savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS
+selections selector selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service
+services set settings settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks
+shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause
+skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs
+snapshotName snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses
+stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays
+staysOn step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict
+stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems
+tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
 timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
-topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turns type typeCount uid
-unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes
-unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes
-unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread
-unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced
+topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turnEnd turns type typeCount
+uid unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy
+unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions
+unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
+unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced
 unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
 uplink uptimeMs uptimeS uri url usage use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version
 versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor

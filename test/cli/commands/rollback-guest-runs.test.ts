@@ -217,7 +217,7 @@ for (const ending of ['rollback wiki --yes', 'updates wiki --accept', 'updates -
 
 test('the log does not call a kept snapshot deleted', async () => {
   const { program } = await patchOvernight('snapshot: true', { storage: 'thin' }, false);
-  assert.match(program.log, /keeping the snapshot after a successful check\n.*did not delete its snapshot \(postponed until 2026-03-05/);
+  assert.match(program.log, /keeping the snapshot after a successful check\n.*its snapshot stays \(kept until 2026-03-05/);
   assert.doesNotMatch(program.log, /deleting its snapshot/);
 });
 

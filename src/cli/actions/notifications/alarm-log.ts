@@ -24,8 +24,10 @@ import { listOpenProblems, type MachineProblem } from '../../../model/records/op
 import type { Clock } from '../../../ports/clock.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { claimExplainedExposures, claimExposureReport, claimOwnExposures } from './exposure-log.ts';
+import { listSnapshotsLeftToOwner, type LeftSnapshot } from '../../../model/copies/copy-text.ts';
 
 export interface MachineConditions {
+  readonly leftSnapshots?: readonly LeftSnapshot[];
   readonly problems: readonly MachineProblem[];
   /** The guests whose last turn has ended with a rollback. */
   readonly rolledBack: readonly string[];
@@ -58,8 +60,16 @@ async function readMachineConditions(store: StateStore): Promise<MachineConditio
   const records = await readMachineRecords(store);
   return {
     problems: listOpenProblems(records),
+    leftSnapshots: listSnapshotsLeftToOwner(records),
     rolledBack: records.flatMap(({ title, lastTurn }) => (lastTurn?.result === 'rolled-back' ? title : [])),
   };
+}
+
+/** Only these problems have kept a snapshot, so the end of another is no occasion to mention it. */
+function addLeftSnapshot(ended: Alert, snapshots: readonly LeftSnapshot[]): Alert {
+  const leftSnapshot = snapshots.find(({ machine }) => machine === ended.subject);
+  const hasHeldCopy = ['damage', 'doubt', 'failure'].some((kind) => ended.key.endsWith(`/${kind}`));
+  return leftSnapshot !== undefined && hasHeldCopy ? { ...ended, leftSnapshot } : ended;
 }
 
 export function createAlarmLog(store: StateStore, onError: (error: unknown) => void, readMachines = readMachineConditions): AlarmLog {
@@ -97,7 +107,8 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
       let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
       const claim = async (): Promise<void> => {
         const verdicts = await readExposureVerdicts(store).catch(fallBackTo([]));
-        const all = [...current, ...listMachineAlerts(addMissingFixes((await readMachines(store)).problems, verdicts))];
+        const { problems, leftSnapshots = [] } = await readMachines(store);
+        const all = [...current, ...listMachineAlerts(addMissingFixes(problems, verdicts))];
         changes = { ...changes, begun: all.filter(({ isUnwatched }) => isUnwatched !== true) };
         const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
         const { state, ...found } = compareAlerts(
@@ -106,7 +117,8 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
           clock.now(),
         );
         const inventory = found.ended.length === 0 ? undefined : await readInventory(store).catch(fallBackTo(undefined));
-        changes = { ...found, ended: markExcluded(found.ended, inventory?.known === true ? inventory.value.rows : []) };
+        const ended = found.ended.map((alert) => addLeftSnapshot(alert, leftSnapshots));
+        changes = { ...found, ended: markExcluded(ended, inventory?.known === true ? inventory.value.rows : []) };
         // Losing this write only repeats a message.
         if (before.alerts.length + state.alerts.length > 0) await store.write(alertsPath, `${JSON.stringify(state)}\n`, 'passing');
       };

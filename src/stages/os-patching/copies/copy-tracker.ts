@@ -1,24 +1,23 @@
 /** Reads a guest's copies from its record and the current run, and journals what happens to them. */
 import { getGuestSettings } from '../../../config/machine-settings.ts';
-import { isRunOver } from '../../../engine/journal/run-state.ts';
-import { listRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { isRunOver, type RunState } from '../../../engine/journal/run-state.ts';
+import { listRuns, readLatestAndUnfinishedRuns, readRun } from '../../../engine/stored-runs/stored-runs.ts';
 import { applyRunToRecord } from '../../../engine/records/apply-run.ts';
 import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
-import { listSurplusCopies } from './retention-policy.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { describeCopy, isSameCopy, type CopyCheck, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { findDamagingTurn, type MachineRecord } from '../../../model/records/machine-record.ts';
 import type { HealthProblem } from '../../../model/health/health.ts';
-import { addCopiesOfRun, findCopyOfTurn } from '../../../engine/records/run-copies.ts';
-import { listHeldCopies } from '../../../model/copies/held-copies.ts';
+import { addCopiesOfRun, findCopyOfTurn, listUnfinishedRollbacks } from '../../../engine/records/run-copies.ts';
 import type { RichText } from '../../../model/text/rich-text.ts';
-import { listExpiredCopies, listKeptSnapshots } from '../../../model/copies/decide-copies.ts';
+import { decideCopies, type CopyFacts, type CopyVerdict } from '../../../model/copies/decide-copies.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
     isPreviousJournalDamaged?: Promise<boolean>;
+    otherUnfinishedRuns?: Promise<readonly RunState[]>;
   }
 }
 
@@ -32,13 +31,20 @@ async function isPreviousJournalDamaged(context: RunContext): Promise<boolean> {
   return false;
 }
 
+async function readOtherUnfinishedRuns(context: RunContext): Promise<readonly RunState[]> {
+  return (await readLatestAndUnfinishedRuns(context.runtime.ports.store)).flatMap((stored) =>
+    stored.readable && stored.state.run !== context.state().run ? stored.state : [],
+  );
+}
+
 export class CopyTracker {
   /** @param unhealthy - The result of the final health check, which is not in the journal yet. */
   static async open(title: string, context: RunContext, unhealthy: readonly HealthProblem[] = []): Promise<CopyTracker> {
     const record = (await readRecordBeforeRun(title, context)) ?? { title };
     const hasGap = record.copies !== undefined && (await (context.perRun.isPreviousJournalDamaged ??= isPreviousJournalDamaged(context)));
     const before = hasGap ? { ...record, gapAtMs: context.state().beganAtMs } : record;
-    return new CopyTracker(before, context, () => applyRunToRecord(before, { ...context.state(), unhealthy }));
+    const otherRuns = record.copies === undefined ? [] : await (context.perRun.otherUnfinishedRuns ??= readOtherUnfinishedRuns(context));
+    return new CopyTracker(before, context, () => applyRunToRecord(before, { ...context.state(), unhealthy }), otherRuns);
   }
 
   /** The record already includes the context's run, apart from the checks in its state. */
@@ -51,8 +57,10 @@ export class CopyTracker {
   readonly context: RunContext;
   readonly #before: MachineRecord;
   readonly #getRecord: () => MachineRecord;
+  readonly #otherRuns: readonly RunState[];
 
-  private constructor(before: MachineRecord, context: RunContext, getRecord: () => MachineRecord) {
+  private constructor(before: MachineRecord, context: RunContext, getRecord: () => MachineRecord, otherRuns: readonly RunState[] = []) {
+    this.#otherRuns = otherRuns;
     this.context = context;
     this.#before = before;
     this.#getRecord = getRecord;
@@ -62,15 +70,35 @@ export class CopyTracker {
     return this.#getRecord().copies ?? [];
   }
 
-  listKeptSnapshots(): readonly GuestCopy[] {
-    return listKeptSnapshots(this.#getRecord()).filter((copy) => !this.#hasDeletionFailed(copy));
+  /** Asks `decideCopies`, with what the run knows. */
+  decide(more: Pick<CopyFacts, 'turnEnd' | 'corruptBackups' | 'isSnapshotInTheWay'> = {}): readonly CopyVerdict[] {
+    const [{ ports, config }, state] = [this.context.runtime, this.context.state()];
+    const guest = valueOrDefault(this.context.getClusterState().guests, []).find(({ vmid }) => vmid === this.#before.guest?.vmid);
+    // While the guest's name is unknown, so is the setting of an entry with that name.
+    const keepsSnapshot = guest !== undefined && (guest.name === '' || getGuestSettings(config, guest).snapshot === 'keep');
+    const rollbacks = listUnfinishedRollbacks(this.#before.title, [state, ...this.#otherRuns]);
+    const facts = { nowMs: ports.clock.now(), keepDays: config.keep_snapshot_days, keepsSnapshot, run: state.run, rollbacks };
+    return decideCopies(this.#getRecord(), { ...facts, ...more });
   }
 
+  /** Lists the snapshots that go if they are in the way. */
+  listKeptSnapshots(): readonly GuestCopy[] {
+    return this.#listUntried(this.decide({ isSnapshotInTheWay: true }).filter(({ reason }) => reason === 'in-the-way'));
+  }
+
+  /** Lists the timed copies that go. */
   listExpired(): readonly GuestCopy[] {
-    const { ports, config } = this.context.runtime;
-    return listExpiredCopies(this.#getRecord(), ports.clock.now(), config.keep_snapshot_days).filter(
-      (copy) => !this.#hasDeletionFailed(copy),
-    );
+    return this.#listUntried(this.decide().filter(({ stays, copy }) => !stays && copy.retention !== undefined));
+  }
+
+  /** Lists the other copies that go. */
+  listSurplus(corruptBackups: readonly string[] = []): readonly GuestCopy[] {
+    return this.#listUntried(this.decide({ corruptBackups }).filter(({ stays, copy }) => !stays && copy.retention === undefined));
+  }
+
+  /** A run tries to delete each copy once. */
+  #listUntried(verdicts: readonly CopyVerdict[]): readonly GuestCopy[] {
+    return verdicts.map(({ copy }) => copy).filter((copy) => !this.#hasDeletionFailed(copy));
   }
 
   #hasDeletionFailed(wanted: GuestCopy): boolean {
@@ -82,28 +110,6 @@ export class CopyTracker {
 
   isGuestDamaged(): boolean {
     return findDamagingTurn(this.#getRecord()) !== undefined;
-  }
-
-  isHeld(copy: GuestCopy): boolean {
-    return listHeldCopies(this.#getRecord()).some((held) => isSameCopy(held, copy));
-  }
-
-  /**
-   * Lists the copies to delete. Each is tried once in a run, and the run's own snapshot is left to its turn.
-   *
-   * @param ignored - The names of copies that must not take the place of another.
-   */
-  listSurplus(ignored: readonly string[] = []): readonly GuestCopy[] {
-    const { run } = this.context.state();
-    const guest = valueOrDefault(this.context.getClusterState().guests, []).find(({ vmid }) => vmid === this.#before.guest?.vmid);
-    // While the guest's name is unknown, so is the setting of an entry with that name.
-    const keepsSnapshot =
-      guest !== undefined && (guest.name === '' || getGuestSettings(this.context.runtime.config, guest).snapshot === 'keep');
-    const record = this.#getRecord();
-    const copies = record.copies?.filter(({ name = '' }) => !ignored.includes(name));
-    return listSurplusCopies({ ...record, copies }, run, keepsSnapshot).filter(
-      (copy) => (copy.backup !== undefined || copy.run !== run) && !this.#hasDeletionFailed(copy),
-    );
   }
 
   /** Returns false if a journal since the copy is damaged, so that the guest may have failed unnoticed. */

@@ -14,6 +14,7 @@ import { pruneCopies } from './prune-copies.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { listGuestBackups, type CopyPurpose, type GuestOnNode } from './backup-facts.ts';
+import { givesWayToNextBackup } from '../../../model/copies/decide-copies.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
   interface PerRunState {
@@ -54,7 +55,7 @@ async function deleteEarlierBackups(step: MachineStep, context: RunContext): Pro
 
 /**
  * Returns why the guest cannot get another backup. If the storage allows no further protected one, proxroll's last backup gives way to
- * that of an update, unless it leads back to before a failure.
+ * that of an update, if `decideCopies` allows that.
  */
 export async function makeRoomForBackup(
   step: MachineStep,
@@ -75,8 +76,10 @@ export async function makeRoomForBackup(
   const isListed = (name: string | undefined): boolean =>
     volumes.some((other) => other.volume === name && findOwningRun(other) !== undefined);
   const candidates = tracker
-    .list()
-    .filter((copy) => copy.state === 'kept' && !tracker.isHeld(copy) && tracker.isHistoryComplete(copy) && isListed(copy.name));
+    .decide()
+    .filter(givesWayToNextBackup)
+    .map(({ copy }) => copy)
+    .filter((copy) => copy.state === 'kept' && tracker.isHistoryComplete(copy) && isListed(copy.name));
   const corrupt = candidates.find(({ name }) => volumes.some(({ volume, isCorrupt }) => volume === name && isCorrupt === true));
   const spare = corrupt ?? candidates.at(-1);
   if (shortage === undefined || spare === undefined || purpose !== 'update') return shortage;

@@ -4,8 +4,6 @@ import { hasCheapSnapshots, isPoolRunningShort, wouldSnapshotPinGuest } from '..
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SnapshotKeeping } from '../../../model/plan/step.ts';
-import type { MachineRecord } from '../../../model/records/machine-record.ts';
-import { listCopiesHeldForDamage } from '../../../model/copies/decide-copies.ts';
 import { mib } from '../../../model/text/format.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { readThinPools } from '../storage/snapshot-space.ts';
@@ -16,15 +14,12 @@ export async function planSnapshotKeeping(
   guest: GuestFacts,
   cluster: ClusterState,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
-  record?: MachineRecord,
 ): Promise<SnapshotKeeping | undefined> {
   if (config.keep_snapshot_days === 0) return undefined;
   if (wouldSnapshotPinGuest(guest, cluster)) return { days: 0, why: 'it would keep the guest from moving' };
-  const holdsSnapshot = record !== undefined && listCopiesHeldForDamage(record).some(({ backup }) => backup === undefined);
   for (const one of listGuestStorages(guest, cluster, ports.shell)) {
     if (one.row === undefined || !hasCheapSnapshots(one.row) || (await mayHaveThickZvols(guest, one)))
       return { days: 0, why: `that is costly on storage ${one.storage}` };
-    if (holdsSnapshot && one.row.plugin === 'zfspool') return { days: 0, why: 'ZFS could not roll back past it to an earlier one' };
     if (await isStorageRunningShort(one, config)) return { days: 0, why: `storage ${one.storage} is running short` };
   }
   return { days: config.keep_snapshot_days };

@@ -1,41 +1,57 @@
-/** Ends a verified turn by giving its snapshot a date, instead of deleting it. */
+/** Asks at the end of a turn whether its snapshot stays, and gives that of a verified update its date. */
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
-import { findCopyOfTurn, hasChangedSoftware } from '../../../engine/records/run-copies.ts';
+import { hasChangedSoftware } from '../../../engine/records/run-copies.ts';
+import { findDoubt, hasUpdateCommandFailed } from '../../../engine/turns/remaining-work.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
+import type { CopyVerdict, TurnEnd } from '../../../model/copies/decide-copies.ts';
 import { findSnapshotKeeping } from '../../../model/plan/protection.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { isSameCopy, type CopyRetention, type GuestCopy } from '../../../model/records/guest-copy.ts';
-import { getKeptUntilMs } from '../../../model/copies/decide-copies.ts';
+import { describeCopy, isSavedState } from '../../../model/records/guest-copy.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import { CopyTracker } from './copy-tracker.ts';
 import { deleteTimedCopies } from './expire-copies.ts';
 
-type KeptSnapshot = GuestCopy & { readonly retention: CopyRetention };
-
-/** A turn that has changed nothing, or has been undone, has nothing to take back. */
-export function findSnapshotToKeep({ node }: MachineStep, context: RunContext): KeptSnapshot | undefined {
-  const state = context.state();
-  const days = findSnapshotKeeping(findMachinePlan(node, state) ?? { steps: [] })?.days ?? 0;
-  if (days === 0 || hasMachineUndoStarted(node, context) || !hasChangedSoftware(node, state)) return undefined;
-  const copy = findCopyOfTurn(node, state);
-  return copy && { ...copy, retention: { reason: 'verified-update', untilMs: getKeptUntilMs(copy, days) } };
+export interface StayingSnapshot {
+  readonly tracker: CopyTracker;
+  readonly verdict: Extract<CopyVerdict, { stays: true }>;
 }
 
-/** Also deletes the snapshots that this one replaces. */
-export async function keepSnapshot(copy: KeptSnapshot, step: MachineStep, context: RunContext): Promise<void> {
+/** A turn that has changed nothing, or has been undone, has nothing to take back. */
+function getTurnEnd(step: MachineStep, context: RunContext): TurnEnd {
+  const [state, isUndone] = [context.state(), hasMachineUndoStarted(step.node, context)];
+  if (findDoubt(step.node, state) !== undefined) return { kind: 'doubtful' };
+  if (hasUpdateCommandFailed(step, state) && !isUndone) return { kind: 'command-failed' };
+  const days = findSnapshotKeeping(findMachinePlan(step.node, state) ?? { steps: [] })?.days ?? 0;
+  return { kind: 'passed', keepDays: isUndone || !hasChangedSoftware(step.node, state) ? 0 : days };
+}
+
+/** Returns `undefined` if the turn's snapshot goes, or has never been completed. */
+export async function findStayingSnapshot(step: MachineStep, context: RunContext): Promise<StayingSnapshot | undefined> {
   const tracker = await CopyTracker.open(step.node, context);
-  await tracker.record(copy, 'kept');
-  const guest = findGuest(context.getClusterState(), step.guest?.vmid);
+  const verdict = tracker
+    .decide({ turnEnd: getTurnEnd(step, context) })
+    .find(({ copy }) => copy.run === context.state().run && copy.backup === undefined && !isSavedState(copy));
+  return verdict?.stays === true ? { tracker, verdict } : undefined;
+}
+
+/** Journals the snapshot's date, if it has one, and deletes the snapshots that it replaces. */
+export async function keepSnapshot({ tracker, verdict: { copy, untilMs } }: StayingSnapshot, step: MachineStep): Promise<void> {
+  if (untilMs === undefined) return;
+  await tracker.record({ ...copy, retention: { reason: 'verified-update', untilMs } }, 'kept');
+  const guest = findGuest(tracker.context.getClusterState(), step.guest?.vmid);
   const replaced = tracker.listExpired().filter(({ run, backup }) => run !== copy.run && backup === undefined);
   if (guest !== undefined) await deleteTimedCopies({ tracker, guest }, replaced);
 }
 
-export function probeKeptSnapshot(copy: KeptSnapshot, { node }: MachineStep, context: RunContext): StepProbeResult {
-  const checks = (context.state().copyChecks ?? []).filter((check) => check.subject === node && isSameCopy(check.copy, copy));
-  return checks.some((check) => check.copy.retention !== undefined)
-    ? { yes: true, detail: `postponed until ${formatZonedDateTime(copy.retention.untilMs)}, so that the update can be taken back` }
-    : { yes: false, evidence: 'the snapshot has not been given its date yet', again: true };
+export function probeStayingSnapshot({ tracker, verdict: { copy, reason, untilMs } }: StayingSnapshot): StepProbeResult {
+  if (untilMs !== undefined)
+    return copy.retention === undefined
+      ? { yes: false, evidence: 'the snapshot has not been given its date yet', again: true }
+      : { yes: true, detail: `kept until ${formatZonedDateTime(untilMs)}, so that the update can be taken back` };
+  const replaced = tracker.listSurplus().at(-1);
+  const why = reason === 'failure' ? 'the update command failed' : 'the guest may not work';
+  return { yes: true, detail: `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because ${why}` };
 }

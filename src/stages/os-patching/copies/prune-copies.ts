@@ -1,5 +1,5 @@
 /**
- * Deletes the snapshots and backups that `listSurplusCopies` names. All of a guest's copies are looked up first, so that none is deleted in
+ * Deletes the snapshots and backups that `decideCopies` ends. All of a guest's copies are looked up first, so that none is deleted in
  * favour of one that no longer exists. A problem here never fails the guest.
  *
  * A copy is deleted only if both the machine record and Proxmox VE's list show it as proxroll's own. Deletions are journaled as
@@ -86,10 +86,9 @@ export async function pruneCopies(tracker: CopyTracker, guest: GuestFacts, scope
     await tracker.warn(`its earlier snapshots and backups were not cleaned up: ${error.message}`, 'the next run tries again');
 }
 
-/** A corrupt backup goes when an intact one would, because parts of it can still be restored. No intact copy goes in its favour. */
 function listCopiesToDelete(tracker: CopyTracker, lists: readonly ListedBackups[]): readonly GuestCopy[] {
   const corrupt = lists.flatMap(({ volumes }) => volumes).flatMap(({ volume, isCorrupt }) => (isCorrupt === true ? volume : []));
-  return [...tracker.listSurplus().filter(({ name = '' }) => corrupt.includes(name)), ...tracker.listSurplus(corrupt)];
+  return tracker.listSurplus(corrupt);
 }
 
 /** A guest may have moved away from a local storage, and its setting `backup` may have changed. */

@@ -58,7 +58,7 @@ export async function chooseProtection(
   if (settings.snapshot !== false && obstacle === undefined)
     return {
       snapshot: true,
-      ...omitUndefined({ keeping: await planSnapshotKeeping(guest, cluster, runtime, record) }),
+      ...omitUndefined({ keeping: await planSnapshotKeeping(guest, cluster, runtime) }),
       ...(await readRollbackLimits(machine, cluster, runtime)),
       hasExternalSnapshots: hasExternalSnapshots(await readZfsSnapshots(guest, listGuestStorages(guest, cluster, runtime.ports.shell))),
     };

@@ -20,8 +20,6 @@ import { getLocalShell, type RunContext } from '../../../engine/context/run-cont
 import { createMachineStep, createPauseOnTimeoutHandler } from '../../../engine/context/step-handler.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { getStepRecoveryData } from '../../../engine/journal/run-state.ts';
-import { findDoubt, hasUpdateCommandFailed } from '../../../engine/turns/remaining-work.ts';
-import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { defineGuestJobStep, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -29,14 +27,13 @@ import type { MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { formatSnapshotRemovalCommands, readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
 import { findCopyPileUp } from '../copies/retention-policy.ts';
-import { describeCopy } from '../../../model/records/guest-copy.ts';
 import { CopyTracker } from '../copies/copy-tracker.ts';
 import { identifySnapshots } from '../copies/own-snapshots.ts';
 import { getGuestsLackingSnapshotSpace } from './snapshot-shortage.ts';
 import { keepSnapshotForTpm } from './tpm-snapshot.ts';
 import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
-import { findSnapshotToKeep, keepSnapshot, probeKeptSnapshot } from '../copies/keep-snapshot.ts';
+import { findStayingSnapshot, keepSnapshot, probeStayingSnapshot } from '../copies/keep-snapshot.ts';
 import { readCopyProgress, startCopy } from '../copies/make-copy.ts';
 
 /** Lists the guest's snapshots that were created by proxroll, in this run or an earlier one, oldest first. */
@@ -122,16 +119,14 @@ export const deleteSnapshotHandler = defineGuestJobStep(
   {
     run: async (step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
-      if (isSnapshotStillNeeded(step, context)) return;
-      const kept = findSnapshotToKeep(step, context);
-      if (kept !== undefined) await keepSnapshot(kept, step, context);
+      const staying = await findStayingSnapshot(step, context);
+      if (staying !== undefined) await keepSnapshot(staying, step);
       else if ((await listProxrollSnapshots(tool)).includes(name))
         await startSystemdJob(tool.hostShell, tool.unit, deleteSnapshotArgv(tool.guest, name));
     },
     satisfied: async (step, tool, context) => {
-      if (isSnapshotStillNeeded(step, context)) return { yes: true, detail: await describeKeptSnapshot(step, context) };
-      const kept = findSnapshotToKeep(step, context);
-      if (kept !== undefined) return probeKeptSnapshot(kept, step, context);
+      const staying = await findStayingSnapshot(step, context);
+      if (staying !== undefined) return probeStayingSnapshot(staying);
       const { hostShell, guest, job } = tool;
       const name = getRunSnapshotName(context.state().run);
       const names = await listProxrollSnapshots(tool);
@@ -163,18 +158,6 @@ export const deleteSnapshotHandler = defineGuestJobStep(
     ),
   },
 );
-
-/** After a doubtful verification or a failed `update` command, there may be damage that no check sees, so the administrator decides whether to roll back. */
-function isSnapshotStillNeeded(step: MachineStep, context: RunContext): boolean {
-  if (findDoubt(step.node, context.state()) !== undefined) return true;
-  return hasUpdateCommandFailed(step, context.state()) && !hasMachineUndoStarted(step.node, context);
-}
-
-async function describeKeptSnapshot({ node }: MachineStep, context: RunContext): Promise<string> {
-  const replaced = (await CopyTracker.open(node, context)).listSurplus().at(-1);
-  const reason = findDoubt(node, context.state()) === undefined ? 'the update command failed' : 'the guest may not work';
-  return `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because ${reason}`;
-}
 
 /** @throws PauseError if the guest's earlier snapshots still cannot be deleted. */
 async function assertNoSnapshotPileUp(step: MachineStep, context: RunContext): Promise<void> {

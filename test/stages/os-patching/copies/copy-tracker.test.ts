@@ -96,13 +96,13 @@ test('calls a copy unconfirmed unless its run still waits for its window', async
   );
 });
 
-test('holds only the copy from before a failure, and lets no ignored copy replace another', async () => {
+test('holds only the copy from before a failure, and lets no corrupt copy replace another', async () => {
   const turn = await BackupTurn.create();
   const copies = [addBackup(turn, 1, { heldFor: 'failure' }), addBackup(turn, 2), addBackup(turn, 3)];
   const tracker = await storeCopies(turn, copies);
   assert.deepEqual(
-    copies.map((copy) => tracker.isHeld(copy)),
-    [true, false, false],
+    tracker.decide().map(({ reason }) => reason),
+    ['damage', 'needless', 'newest'],
   );
   assert.deepEqual(tracker.listSurplus([copies[2]?.name ?? '']), []);
 });

@@ -5,6 +5,7 @@ import { publishPackages } from '../../../../sim/packages/apt.ts';
 import type { GuestSpec } from '../../../../sim/world/spec.ts';
 import { NightlySite } from '../../../engine/records/nightly-site.ts';
 import { asVm, buildThinGuest, PoolSite, update } from '../storage/pool-site.ts';
+import { container, installUnattended } from '../../../engine/schedules/unattended-site.ts';
 
 const hourMs = 3_600_000;
 const setting = 'keep_snapshot_days: 3';
@@ -141,4 +142,90 @@ test('a drain deletes the snapshot of a guest whose disks it copies, and leaves 
   assert.equal(exit, 0, out + err);
   assert.notEqual(site.program.world.guest(110).node, 'pve2');
   assert.deepEqual([listDays(site), listDays(site, 111)], [[], [2]]);
+});
+
+test('the states that the search for a bad fix has saved do not push out the snapshot of a good night', async () => {
+  const { world, repositories, until } = await installUnattended(
+    {
+      nodes: { pve1: {} },
+      storages: { thin: { type: 'lvmthin', content: 'images,rootdir' } },
+      guests: { 110: { ...container('web', 'pve1'), storage: 'thin' } },
+    },
+    setting,
+    'guests.patch: { all: { snapshot: true } }\nschedules: { nightly: { schedule: [daily 03:00], targets: [type:ct] } }',
+  );
+  const guest = world.guest(110);
+  const inside = guest.inside ?? assert.fail();
+  const names = ['liba', 'libb', 'libc', 'libd', 'libe', 'libf', 'libg', 'libh'];
+  const listInstalled = (): readonly string[] => names.filter((name) => inside.apt.installed.get(name) !== '0.9-1');
+  for (const name of names) repositories.publishSecurityFix(name, [inside]);
+  world.log.listen(({ event }) => {
+    if (event.type === 'package.changed' && listInstalled().includes('liba'))
+      Object.assign(inside, { services: [], failedUnits: ['web.service'] });
+  });
+  const savesOnGoodNights: number[] = [];
+  for (let day = 11; day < 19; day++) {
+    const [before, earlier] = [listInstalled().length, [...guest.snapshots]];
+    await until(day, '08:00');
+    if (listInstalled().length === before) continue;
+    assert.equal(guest.snapshots.filter((name) => !earlier.includes(name) && !name.endsWith('-saved')).length, 1, `day ${day}`);
+    savesOnGoodNights.push(guest.snapshots.filter((name) => name.endsWith('-saved')).length);
+  }
+  assert.ok(Math.max(...savesOnGoodNights) >= 4, `the good nights had ${savesOnGoodNights.join()} saved states`);
+});
+
+for (const ending of ['repair', 'acceptance'])
+  test(`with snapshot: keep, the snapshot outlasts the ${ending}, and the message and status name it`, async () => {
+    const site = await PoolSite.create({ 110: buildThinGuest('db', { tags: ['sql'] }) }, 'snapshot: keep', {}, setting);
+    const { program, nights } = site;
+    program.config = program.config.replace('all: {', '"tag:sql": {');
+    nights.breakAtNextUpgrade(110);
+    await nights.passNights();
+    const [name] = program.world.guest(110).snapshots;
+    const stays = new RegExp(`Snapshot ${name} of ct 110 \\(db\\) stays until you delete it`);
+    assert.doesNotMatch(await site.print('status'), stays);
+    nights.messages.length = 0;
+    if (ending === 'repair') nights.repair(110);
+    else await site.print('updates', '110', '--accept');
+    await site.print('updates', '--refresh');
+    await nights.passNights(2);
+    const [message, ...repetitions] = nights.messages.filter(({ plain }) => plain?.some(({ headline }) => stays.test(headline)));
+    assert.deepEqual(repetitions, []);
+    assert.match(JSON.stringify(message?.facts), stays);
+    assert.match(JSON.stringify(message?.plain), new RegExp(`pct delsnapshot 110 ${name}`));
+    assert.doesNotMatch(JSON.stringify(message?.plain), /nothing more/);
+    await install(site, 'one');
+    assert.deepEqual(await checkAfter(site, 200), [2]);
+    assert.match(await site.print('status'), stays);
+    assert.match(await site.print('changes'), /kept until you delete it/);
+    program.world.guest(110).snapshots = [];
+    await site.print('updates', '--refresh');
+    assert.doesNotMatch(await site.print('status'), stays);
+  });
+
+test('the backup before an update stays for its days although a later night has made another', async () => {
+  const site = await PoolSite.create({ 110: buildThinGuest('web') }, 'snapshot: false, backup: usb, update: update-app', {}, setting);
+  const { world } = site.program;
+  const listBackupDays = (): readonly number[] =>
+    world.backups.all.filter(({ owner }) => owner === 'proxroll').map(({ atMs }) => new Date(atMs).getUTCDate());
+  await site.nights.passNights();
+  Object.assign(world.guest(110).inside ?? {}, { updateCommand: { unchanged: true } });
+  site.nights.skipNight();
+  await site.nights.passNights();
+  assert.deepEqual(listBackupDays(), [2, 4]);
+  assert.match(await site.print('changes'), /for taking its last update back \(kept until 2026-03-05 03:00 UTC\)/);
+  site.nights.skipNight();
+  await site.nights.passNights();
+  assert.deepEqual(listBackupDays(), [6]);
+});
+
+test('on ZFS, an update keeps its snapshot beside the one from before an open doubt', async () => {
+  const site = await createSite({ storage: 'zfs' });
+  const inside = site.program.world.guest(110).inside ?? assert.fail();
+  const others = (units: readonly string[]): readonly string[] => units.filter((unit) => unit !== 'web.service');
+  site.atUpgrade(() => Object.assign(inside, { services: others(inside.services), enabledServices: others(inside.enabledServices) }));
+  await site.nights.passNights();
+  assert.match(await site.print('changes'), /from before its open problem/);
+  await install(site, 'one');
+  assert.deepEqual([inside.apt.installed.get('one'), listDays(site)], [update.to, [2, 3]]);
 });
