@@ -11,6 +11,7 @@ import { findUnfinishedRun } from '../../engine/stored-runs/stored-runs.ts';
 import { withoutMaintenanceWindows, withRebootsOfNamedNodes, type Runtime } from '../../engine/context/runtime.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { flagStalePackageLists } from '../../inventory/stale-package-lists.ts';
+import { checkRollbackSaves } from './check-saves.ts';
 import { listBackupWarnings } from '../../stages/os-patching/backup/plan-warnings.ts';
 import { buildClusterHoldFinding } from '../../stages/pve/preflight-checks/cluster/holds.ts';
 import { assessRebootReadiness, type RebootReadiness } from '../../stages/pve/preflight-checks/reboot-readiness.ts';
@@ -79,7 +80,14 @@ export async function checkNodesAndRestarts(runtime: Runtime): Promise<PlanResul
   // A guest's risk that is found only now may also hold back its node's reboot.
   const hasNews = (await listGuestsAtRisk(runtime.ports.store)).some((vmid) => !known.includes(vmid));
   const checked = hasNews ? await checkNodes(runtime) : first;
-  return { ...checked, findings: [...addRestartWarnings(checked.findings, risks), ...(await checkStartOrder(checked.cluster, runtime))] };
+  return {
+    ...checked,
+    findings: [
+      ...addRestartWarnings(checked.findings, risks),
+      ...(await checkStartOrder(checked.cluster, runtime)),
+      ...(await checkRollbackSaves(checked.cluster, runtime)),
+    ],
+  };
 }
 
 /** Predicts nothing during an unfinished run, whose temporary changes would look like obstacles. */

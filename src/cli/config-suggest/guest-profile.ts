@@ -16,6 +16,7 @@ import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from 
 import { findSnapshotObstacle } from '../../stages/os-patching/snapshots/snapshot-support.ts';
 import type { DataServer } from '../../model/database-detection/data-servers.ts';
 import { dataServerQueries, identifyDataServer } from '../../stages/os-patching/health/data-servers.ts';
+import { listTightStorages } from '../../stages/os-patching/storage/backup-size.ts';
 import { findApplicationRecipe, type RecipeSuggestion } from './recipe-detection.ts';
 
 export interface GuestProfile {
@@ -24,6 +25,8 @@ export interface GuestProfile {
   /** It is missing if the guest is stopped or cannot be entered. */
   readonly inside?: {
     readonly canSnapshot: boolean;
+    /** The storages on its node's root file system that lack the room for its backup. */
+    readonly tightStorages: readonly string[];
     readonly mayHangIfFrozen: boolean;
     readonly dataServer: DataServer | 'unknown' | undefined;
     readonly appliance: string | undefined;
@@ -67,6 +70,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
   const freezeHazard = await findFreezeHazard(guest, valueOrDefault(fuseMounts, []), ['snapshot', true], cluster, runtime);
   return {
     canSnapshot: (await findSnapshotObstacle(withSnapshot, cluster, runtime)) === undefined,
+    tightStorages: await listTightStorages(guest, cluster, runtime),
     mayHangIfFrozen: freezeHazard !== undefined,
     dataServer: identifyDataServer(reading, { programs, listeners }) ?? (isComplete ? undefined : 'unknown'),
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,

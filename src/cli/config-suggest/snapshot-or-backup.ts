@@ -1,7 +1,7 @@
 /** Chooses the snapshot and backup settings to suggest for a guest. */
 import type { Config } from '../../config/schema.ts';
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../gates/disruption/dependencies.ts';
-import { hasAmpleBackupSpace } from '../../gates/backups/backup-before-update.ts';
+import { findRootShortage, isOnRootFileSystem } from '../../gates/backups/root-file-system.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
 import type { BackupJob } from '../../model/guests/backup-job.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
@@ -27,11 +27,11 @@ export interface SuggestedProtection {
 
 /**
  * Lists the usable backup storages, best first. A storage of the owner's jobs is the best, because a recent backup there saves a new one.
- * `local` is the worst, because it is on the node's root file system.
+ * One on the node's root file system, such as `local`, comes last even then.
  */
 function rankBackupStorages({ cluster, config, jobs }: SiteFacts): readonly StorageFacts[] {
-  const rank = ({ storage, shared }: StorageFacts): number =>
-    (jobs.some((job) => job.storage === storage) ? 0 : 3) + (shared ? 0 : storage === 'local' ? 2 : 1);
+  const rank = (row: StorageFacts): number =>
+    isOnRootFileSystem(row, cluster) ? 4 : (jobs.some((job) => job.storage === row.storage) ? 0 : 2) + (row.shared ? 0 : 1);
   const unreported = listUnreportedNodes(cluster).filter((name) => cluster.nodes.some((node) => node.name === name && node.online));
   return valueOrDefault(cluster.storages, [])
     .filter(({ node, content, available }) => (available || unreported.includes(node)) && content.includes('backup'))
@@ -45,26 +45,26 @@ function canBeConfigured(storage: string): boolean {
   return machineSettingKeys.backup.safeParse(storage).data === storage;
 }
 
+/** A group also covers guests that do not exist yet, so each run decides whether one of them fits on the root file system. */
 export function chooseGroupProtection(site: SiteFacts): SuggestedProtection {
-  return { snapshot: 'if-possible', backup: rankBackupStorages(site).find(({ storage }) => storage !== 'local')?.storage };
+  const hasRoom = (row: StorageFacts): boolean =>
+    !isOnRootFileSystem(row, site.cluster) || findRootShortage(row, 0, site.config) === undefined;
+  return { snapshot: 'if-possible', backup: rankBackupStorages(site).find(hasRoom)?.storage };
 }
 
-function chooseGuestStorage(guest: GuestFacts, mayUseLocal: boolean, site: SiteFacts): string | undefined {
-  const served = listStoragesServedByMachine(guestToMachineIdentity(guest), site.cluster);
-  const fits = (row: StorageFacts): boolean =>
-    guest.config.known && hasAmpleBackupSpace(row, guest.config.value, site.config.limits.pool_free_mib * mib);
-  return rankBackupStorages(site)
-    .filter(({ node, storage }) => node === guest.node && !served.includes(storage))
-    .find((row) => row.storage !== 'local' || (mayUseLocal && fits(row)))?.storage;
+/** @param unsuitable - The storages that are known not to take the guest's backup. */
+export function chooseGuestStorage(guest: GuestFacts, unsuitable: readonly string[], site: SiteFacts): string | undefined {
+  const excluded = [...unsuitable, ...listStoragesServedByMachine(guestToMachineIdentity(guest), site.cluster)];
+  return rankBackupStorages(site).find(({ node, storage }) => node === guest.node && !excluded.includes(storage))?.storage;
 }
 
 export function chooseGuestProtection({ guest, inside }: GuestProfile, site: SiteFacts): SuggestedProtection {
   const common = chooseGroupProtection(site);
   if (inside === undefined) return common;
-  const { canSnapshot, mayHangIfFrozen, dataServer } = inside;
+  const { canSnapshot, mayHangIfFrozen, dataServer, tightStorages } = inside;
   // An entry with the guest's VMID would accept that risk.
   if (mayHangIfFrozen) return { snapshot: false, backup: false, exception: 'unprotected: its FUSE mount can hang a snapshot or backup' };
-  const backup = chooseGuestStorage(guest, !canSnapshot, site);
+  const backup = chooseGuestStorage(guest, tightStorages, site);
   if (!canSnapshot && backup === undefined)
     return { snapshot: false, backup: false, exception: 'unprotected: no snapshot is possible, and no backup storage suits it' };
   if (dataServer !== undefined)

@@ -62,10 +62,10 @@ function unfoldDottedKey(pair: Pair, dotted: DottedMappings): Pair {
     dotted.add(map);
     return map;
   };
-  // A VMID has no dots, so one of its settings may follow it.
-  const [, vmid = '', setting = ''] = /^guests\.patch\.(\d+)\.(\w+)$/.exec(String(key.value)) ?? [];
+  // A VMID, a type and `all` have no dots, so one of their settings may follow them.
+  const [, selector = '', setting = ''] = /^guests\.patch\.(\d+|all|type:\w+)\.(\w+)$/.exec(String(key.value)) ?? [];
   if (Object.hasOwn(machineSettingKeys, setting))
-    return new Pair(createScalar(section, key), wrap(name, wrap(vmid, wrap(setting, pair.value))));
+    return new Pair(createScalar(section, key), wrap(name, wrap(selector, wrap(setting, pair.value))));
   return new Pair(createScalar(section, key), wrap(name, rest === undefined ? pair.value : wrap(rest, pair.value)));
 }
 

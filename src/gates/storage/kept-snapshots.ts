@@ -13,7 +13,11 @@ export function hasCheapSnapshots({ plugin }: Pick<StorageFacts, 'plugin'>): boo
 
 const metadataMarginPercent = 10;
 
-/** Beside the reserve, a tenth of the pool stays free, and room for any upgrade unless that is over a quarter of the pool. */
+/** A tenth of a pool stays free, and room for any upgrade unless that is over a quarter of the pool. */
+export function getSpareBytes(totalBytes: number): number {
+  return Math.max(totalBytes / 10, Math.min(16 * gib, totalBytes / 4));
+}
+
 export function isPoolRunningShort(
   row: Pick<StorageFacts, 'node' | 'storage' | 'capacity'>,
   reserveBytes: number,
@@ -21,7 +25,7 @@ export function isPoolRunningShort(
 ): boolean {
   if (row.capacity === undefined) return false;
   const { totalBytes, freeBytes } = row.capacity;
-  const neededBytes = reserveBytes + Math.max(totalBytes / 10, Math.min(16 * gib, totalBytes / 4));
+  const neededBytes = reserveBytes + getSpareBytes(totalBytes);
   if (thin === undefined) return freeBytes < neededBytes;
   const usage = { ...thin.usage, metadataPercent: thin.usage.metadataPercent + metadataMarginPercent };
   return (

@@ -1,5 +1,5 @@
 /** How a guest's present state is saved before a rollback discards it. */
-import { formatDuration, formatShortList } from '../text/format.ts';
+import { formatDuration, formatList, formatShortList } from '../text/format.ts';
 
 export type RollbackSave =
   | { readonly kind: 'snapshot' }
@@ -10,6 +10,8 @@ export type RollbackSave =
       readonly leftOut: readonly string[];
       /** The least time that it takes. It is missing if the amount of the guest's data is unknown. */
       readonly usuallyS?: number;
+      /** If that amount is not known exactly, this is the time for the most that it can be. */
+      readonly roughlyS?: number;
     }
   | { readonly kind: 'none'; readonly why: string; readonly isDeclined?: true };
 
@@ -29,6 +31,11 @@ export function describeRollbackSave(save: RollbackSave): string {
 /** A second snapshot takes seconds, so only a backup has a duration worth saying. */
 export function describeSaveDuration(save: RollbackSave, limitMs: number): readonly string[] {
   if (save.kind !== 'backup') return [];
-  const least = save.usuallyS === undefined ? '' : `takes at least ${formatDuration(save.usuallyS * 1000)} and `;
-  return [`is down for that whole backup, which ${least}is given up after ${formatDuration(limitMs)}`];
+  const { usuallyS, roughlyS } = save;
+  const times = [
+    ...(usuallyS === undefined ? [] : [`takes at least ${formatDuration(usuallyS * 1000)}`]),
+    ...(roughlyS === undefined ? [] : [`may take ${formatDuration(roughlyS * 1000)} on a fast storage`]),
+    `is given up after ${formatDuration(limitMs)}`,
+  ];
+  return [`is down for that whole backup, which ${formatList(times)}`];
 }

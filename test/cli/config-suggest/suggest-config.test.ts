@@ -125,12 +125,9 @@ test('takes the storage of the backup job, and avoids its time', async () => {
   assert.match(text, /backup: vault.*\[daily 05:00\].*\[sun 06:00\], windows: \[sun 06:00-10:00\]/s);
 });
 
-test('uses the storage local only for a guest that cannot have a snapshot', async () => {
+test('uses the storage local if there is no other', async () => {
   const program = await createProgram([ct('web'), ct('media', {}, bindMount)], '', { storages: { zfs, shared: storages.shared } });
-  assert.deepEqual(listPatchEntries(await appendSuggestion(program)), [
-    'type:ct: { snapshot: if-possible }',
-    'media: { snapshot: if-possible, backup: local }',
-  ]);
+  assert.deepEqual(listPatchEntries(await appendSuggestion(program)), ['type:ct: { snapshot: if-possible, backup: local }']);
 });
 
 test('the recipes work once they are uncommented', async () => {

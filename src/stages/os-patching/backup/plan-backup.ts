@@ -21,6 +21,7 @@ import { knownValue, valueOrDefault, type QueryResult } from '../../../model/que
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { excludedPathsQuery, findOwningRun, omitSavedStates } from '../clients/vzdump.ts';
+import { readRootShortage } from '../storage/backup-size.ts';
 import { findThinSnapshotRefusal } from '../storage/snapshot-space.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
@@ -33,9 +34,9 @@ export async function planBackup(
   identity: MachineIdentity,
   storage: string,
   cluster: ClusterState,
-  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<PlannedBackup | SkipReason> {
-  const { node } = guest;
+  const [{ node }, { ports, config }] = [guest, runtime];
   const unreadable = (why: string): SkipReason => ({
     why: `cannot plan its backup: ${why}`,
     remedy: rich`on ${node}: ${cmd`pvesm status`}`,
@@ -58,15 +59,19 @@ export async function planBackup(
     ...omitUndefined({ excludedPaths: excluded.value }),
   };
   const reserveBytes = config.limits.pool_free_mib * mib;
+  if (row === undefined) return backup;
+  const rootShortage = await readRootShortage(guest, row, cluster, runtime, backup.freeze === 'copy');
   // A listing takes a second, and may spin up a disk.
-  if (row === undefined || (row.maxProtectedBackups === undefined && hasAmpleBackupSpace(row, guest.config.value, reserveBytes)))
+  if (rootShortage === undefined && row.maxProtectedBackups === undefined && hasAmpleBackupSpace(row, guest.config.value, reserveBytes))
     return backup;
   const existing = await queryBackups(guest, storage, cluster, ports);
   if (!existing.known) return unreadable(existing.why);
   if (findRecentBackup(guest, omitSavedStates(existing.value), cluster, config) !== undefined) return backup;
   // The step can make room by deleting proxroll's own backup.
   const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
-  return findBackupSpaceShortage(row, existing.value, reserveBytes) ?? findProtectionShortage(row, guest.kind, foreign) ?? backup;
+  return (
+    findBackupSpaceShortage(row, existing.value, reserveBytes) ?? rootShortage ?? findProtectionShortage(row, guest.kind, foreign) ?? backup
+  );
 }
 
 /** Only the backup of a container takes a snapshot on the guest's storage. */

@@ -11,7 +11,12 @@ import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { StepNotStartedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import { findBackupSpaceShortage, findNewest, findUnusableBackupStorage } from '../../../gates/backups/backup-before-update.ts';
+import {
+  findBackupSpaceShortage,
+  findNewest,
+  findUnusableBackupStorage,
+  predictBackup,
+} from '../../../gates/backups/backup-before-update.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
@@ -23,6 +28,7 @@ import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdum
 import { getStepStartMs, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
+import { readRootShortage } from '../storage/backup-size.ts';
 import { BackupFailedError, listGuestBackups, readGuestOnNode, type CopyPurpose, type GuestOnNode } from './backup-facts.ts';
 import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
 import { makeRoomForBackup } from './earlier-backups.ts';
@@ -132,7 +138,7 @@ export async function readBackupSituation(step: MachineStep, storage: string, co
 /** Returns why the backup cannot be made, or `undefined` once it may start. */
 async function prepareBackup(step: MachineStep, order: BackupOrder, context: RunContext): Promise<SkipReason | undefined> {
   const situation = order.known ?? (await readBackupSituation(step, order.storage, context));
-  const obstacle = findStorageObstacle(order.storage, situation, context);
+  const obstacle = await findStorageObstacle(order, situation, context);
   if (obstacle !== undefined) return obstacle;
   if (await waitForOtherTasks(step, order.purpose, context)) {
     // The other task may have backed the guest up, moved it or filled the storage, so everything is read again.
@@ -144,16 +150,23 @@ async function prepareBackup(step: MachineStep, order: BackupOrder, context: Run
   return noRoom;
 }
 
-function findStorageObstacle(
-  storage: string,
+async function findStorageObstacle(
+  { storage, mode }: BackupOrder,
   { guest, storages, existing }: BackupSituation,
-  { runtime: { config } }: RunContext,
-): SkipReason | undefined {
+  context: RunContext,
+): Promise<SkipReason | undefined> {
+  const [{ runtime }, cluster] = [context, context.getClusterState()];
   const row = storages.find((other) => other.node === guest.node && other.storage === storage);
+  // Only a running guest has a mode. A stopped one is read in place.
+  const hasTemporaryCopy =
+    mode !== undefined &&
+    guest.config.known &&
+    predictBackup(guest, guest.config.value, storage, storages, mode === 'suspend').freeze === 'copy';
   // The listing has just succeeded, whereas the node's report may be from before the storage's server was back.
   return (
     findUnusableBackupStorage(storage, guest.node, row && { ...row, available: true }) ??
-    (row?.available === true ? findBackupSpaceShortage(row, existing, config.limits.pool_free_mib * mib) : undefined)
+    (row?.available === true ? findBackupSpaceShortage(row, existing, runtime.config.limits.pool_free_mib * mib) : undefined) ??
+    (await readRootShortage(guest, row, cluster, runtime, hasTemporaryCopy))
   );
 }
 

@@ -1,0 +1,74 @@
+/** Measures what a guest's backup has to read, and whether that fits beside the node's own files. Nothing is changed. */
+import { tryQuery } from '../../../clients/core/query.ts';
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import { sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
+import { findRootShortage, isOnRootFileSystem } from '../../../gates/backups/root-file-system.ts';
+import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
+import type { SkipReason } from '../../../model/plan/plan.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { Shell } from '../../../ports/shell.ts';
+import { zfsDataSizeQuery } from '../clients/zfs.ts';
+import { getVolumeName, listGuestStorages, readPoolName, type GuestStorage } from './read-pools.ts';
+
+/** These are amounts before compression. */
+export interface BackupSize {
+  /** Only ZFS knows a lower bound. Other volumes also hold the blocks of deleted files. */
+  readonly minBytes: number;
+  readonly maxBytes: number;
+}
+
+export async function readBackupSize(guest: GuestFacts, cluster: ClusterState, shell: Shell): Promise<BackupSize> {
+  const storages = listGuestStorages(guest, cluster, shell);
+  let [minBytes, maxBytes] = [0, 0];
+  for (const volume of listBackedUpVolumes(guest)) {
+    const storage = storages.find((one) => one.storage === volume.storage);
+    const bytes = storage && (await readDataBytes(volume, storage));
+    if (storage?.row?.plugin === 'zfspool') minBytes += bytes ?? 0;
+    maxBytes += bytes ?? (volume.bytes || Number.POSITIVE_INFINITY);
+  }
+  return { minBytes, maxBytes };
+}
+
+function listBackedUpVolumes({ kind, config }: GuestFacts): readonly GuestVolume[] {
+  const disks = config.known ? config.value.volumes.filter(({ key, use }) => use === 'disk' && !key.startsWith('unused')) : [];
+  return disks.filter(({ key, backup = kind === 'qemu' }) => key === 'rootfs' || backup);
+}
+
+async function readDataBytes(volume: GuestVolume, storage: GuestStorage): Promise<number | undefined> {
+  if (storage.row?.plugin !== 'zfspool') return undefined;
+  const pool = await readPoolName(storage, 'zfsPools');
+  if (!pool.known) return undefined;
+  return valueOrDefault(await tryQuery(storage.hostShell, zfsDataSizeQuery(`${pool.value}/${getVolumeName(volume)}`)), undefined);
+}
+
+/**
+ * Returns why the guest's backup must not go to this storage, if that is on the root file system. Elsewhere, a backup that does not fit
+ * only fails. Here it could stop the node, so all of the guest's data must fit uncompressed, however small its last backup was.
+ *
+ * @param hasTemporaryCopy - True for vzdump's mode `suspend`, which first copies the container to that storage or to `/var/tmp`.
+ */
+export async function readRootShortage(
+  guest: GuestFacts,
+  row: StorageFacts | undefined,
+  cluster: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+  hasTemporaryCopy = false,
+): Promise<SkipReason | undefined> {
+  if (row === undefined || !isOnRootFileSystem(row, cluster)) return undefined;
+  const judge = (bytes: number): SkipReason | undefined => findRootShortage(row, hasTemporaryCopy ? 2 * bytes : bytes, config);
+  // Full disks that fit need no measuring. A container's volume with the size 0 has no limit.
+  if (listBackedUpVolumes(guest).every(({ bytes }) => bytes !== 0) && judge(sumBackedUpBytes(guest)) === undefined) return undefined;
+  return judge((await readBackupSize(guest, cluster, ports.shell)).maxBytes);
+}
+
+/** Names the storages of the guest's node that accept backups, but would leave its root file system short with this guest's. */
+export async function listTightStorages(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
+): Promise<readonly string[]> {
+  const rows = valueOrDefault(cluster.storages, []).filter(({ node, content }) => node === guest.node && content.includes('backup'));
+  const shortages = await Promise.all(rows.map((row) => readRootShortage(guest, row, cluster, runtime)));
+  return rows.flatMap(({ storage }, index) => (shortages[index] === undefined ? [] : storage));
+}

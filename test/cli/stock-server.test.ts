@@ -1,0 +1,140 @@
+/** Tests a server as the installer leaves it, whose only backup storage is on its root file system. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { GuestSpec } from '../../sim/world/spec.ts';
+import { gib } from '../../src/model/text/format.ts';
+import { buildContainer, NightlySite, securityFix } from '../engine/records/nightly-site.ts';
+
+const bindMount = { config: { mp0: '/rpool/films,mp=/films' } };
+
+/** `local` has 150 of 200 GiB free, and must keep 30. A guest on ZFS holds a quarter of its disk's size. */
+async function createSite(config: string, specs: Record<string, Partial<GuestSpec>> = { scans: {} }) {
+  const guests = Object.entries(specs).map(
+    ([name, spec], index) => [110 + index, buildContainer(name, { pending: [securityFix] }, spec)] as const,
+  );
+  const site = await NightlySite.create(Object.fromEntries(guests), config, undefined, [], {
+    storages: {
+      local: { type: 'dir', content: 'iso,vztmpl,backup', totalBytes: 200 * gib, usedBytes: 50 * gib },
+      zfs: { type: 'zfspool', content: 'images,rootdir', totalBytes: 4000 * gib },
+      thin: { type: 'lvmthin', content: 'images,rootdir' },
+      usb: { type: 'dir', content: 'iso' },
+      shared: { type: 'nfs', content: 'iso' },
+    },
+  });
+  const { program } = site;
+  const { world } = program;
+  // The site's schedule names the containers, which would keep the suggestion from adding them.
+  if (config === '') program.config = 'time_zone: UTC\n';
+  return {
+    site,
+    program,
+    world,
+    print: async (...argv: readonly string[]): Promise<string> => (await program.calls([...argv])).out,
+    fillLocal: (bytes: number): void => void world.storages.write('local', world.node('pve1'), bytes),
+    listBackups: (): readonly string[] => world.backups.all.map(({ vmid, storage }) => `${vmid} on ${storage}`),
+    hasUpdate: (): boolean => world.guest(110).inside?.apt.installed.get(securityFix.name) === securityFix.to,
+  };
+}
+
+const unwrap = (text: string): string => text.replaceAll(/\s+/g, ' ');
+const withLocal = 'guests.patch: { all: { snapshot: if-possible, backup: local } }';
+
+test('the suggestion lets a rollback on ZFS save to local', async () => {
+  const { site, program, print, listBackups, hasUpdate } = await createSite('');
+  program.config += await print('config', 'suggest');
+  assert.doesNotMatch(await print('check'), /cannot be saved/);
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.deepEqual([hasUpdate(), listBackups()], [false, ['110 on local']]);
+});
+
+test("the suggestion names local for a guest whose data fits with room to spare, whatever its disk's size", async () => {
+  const database = { inside: { services: ['postgresql.service'] } };
+  const { print } = await createSite('', {
+    scans: {},
+    small: { ...database, diskBytes: 460 * gib },
+    large: { ...database, diskBytes: 500 * gib },
+    films: { ...bindMount, diskBytes: 500 * gib },
+  });
+  const suggestion = await print('config', 'suggest');
+  assert.match(suggestion, /type:ct: \{ snapshot: if-possible, backup: local \}/);
+  assert.match(suggestion, /small: \{ snapshot: keep, backup: local \}/);
+  assert.match(suggestion, /large: \{ snapshot: keep \}/);
+  assert.match(suggestion, /films: \{ snapshot: false, backup: false \} # unprotected/);
+});
+
+test('the suggestion leaves out a local that is short already', async () => {
+  const { print, fillLocal } = await createSite('');
+  fillLocal(121 * gib);
+  assert.match(await print('config', 'suggest'), /type:ct: \{ snapshot: if-possible \}/);
+});
+
+for (const entry of ["'type:ct'", 'all'])
+  test(`check names the guests that the entry ${entry} leaves unsaved, with a line that helps`, async () => {
+    const guests = {
+      scans: {},
+      wiki: {},
+      thin: { storage: 'thin' },
+      films: bindMount,
+    };
+    const { program, print } = await createSite(`guests:\n  patch:\n    ${entry}: { snapshot: if-possible }`, guests);
+    const output = await print('check');
+    assert.match(unwrap(output), /2 guests cannot be saved before a rollback.*ct 110 \(scans\) and ct 111 \(wiki\): storage zfs/);
+    program.config += `${/guests\.patch\.\S+\.backup: local$/m.exec(output)?.[0] ?? assert.fail(output)}\n`;
+    const { exit, out } = await program.calls(['check']);
+    assert.deepEqual([exit, /cannot be saved/.test(out)], [0, false]);
+  });
+
+test('check names the entry to edit if no line can be appended to it', async () => {
+  const { print } = await createSite('guests.patch: { scans: { snapshot: true } }');
+  assert.match(unwrap(await print('check')), /ct 110 \(scans\) cannot be saved.*set backup: local in guests.patch.scans/);
+});
+
+for (const [title, spec, expected] of [
+  ['is too large for local', { diskBytes: 500 * gib }, /root file system of pve1.*may take 125 GiB.*give pve1 a storage with room/],
+  ['is too slow to save', { diskBytes: 476 * gib }, /more than 10 min.*set snapshot: keep/],
+  ['has a volume outside backups', { config: { mp0: 'zfs:subvol-110-disk-1,mp=/srv,size=4000G' } }, /would lack mp0.*turn on Backup/],
+] as const)
+  test(`check says why a guest cannot be saved that ${title}`, async () => {
+    const output = unwrap(await (await createSite(withLocal, { scans: spec })).print('check'));
+    assert.match(output, /ct 110 \(scans\) cannot be saved before a rollback/);
+    assert.match(output, expected);
+  });
+
+test('check is silent about guests that are never rolled back', async () => {
+  assert.doesNotMatch(await (await createSite('guests.patch: { all: { snapshot: false } }')).print('check'), /cannot be saved/);
+});
+
+test('a save does not take the room that local has lost since the plan', async () => {
+  const { site, program, fillLocal, listBackups, hasUpdate } = await createSite(withLocal);
+  program.onRunEvent = (event) => void (event.type === 'step.done' && event.step.endsWith('/snapshot') && fillLocal(119 * gib));
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.deepEqual([hasUpdate(), listBackups()], [false, []]);
+  assert.match(
+    program.log,
+    /not saved, because storage local is on the root file system of pve1, which has 31 GiB free and must keep 30 GiB/,
+  );
+});
+
+test('a guest without snapshots is skipped if its backup could fill local, however small its last one was', async () => {
+  const lastBackup = { backup: { storage: 'local', ageMs: 72 * 3_600_000 }, archiveBytes: gib };
+  const { site, program, listBackups, hasUpdate } = await createSite(withLocal, {
+    films: { ...bindMount, ...lastBackup, diskBytes: 500 * gib },
+  });
+  await site.passNights();
+  assert.deepEqual([hasUpdate(), listBackups()], [false, ['110 on local']]);
+  assert.match(program.log, /root file system of pve1.*may take 125 GiB/);
+});
+
+// The node's root file system has 70 of 100 GiB free.
+for (const [title, usedGib, isSpared] of [
+  ['is spared if its disk is not mounted', 27, true],
+  ['on another disk of the same size may be filled', 40, false],
+] as const)
+  test(`a folder ${title}`, async () => {
+    const storages = { usb: { type: 'dir', content: 'backup', totalBytes: 100 * gib, usedBytes: usedGib * gib } } as const;
+    const guests = { 110: buildContainer('scans', {}, { diskBytes: 230 * gib }) };
+    const { program } = await NightlySite.create(guests, withLocal.replace('local', 'usb'), undefined, [], { storages });
+    assert.equal(/storage usb is on the root file system/.test(unwrap((await program.calls(['check'])).out)), isSpared);
+  });
