@@ -227,7 +227,7 @@ sweep_parts=16
 test_seeds() { run_tool_in_parts "$seed_parts" seeds 400 --from "$seed"; }
 test_sweep() { run_tool_in_parts "$sweep_parts" sweep --sample 5 --seed "$seed"; }
 
-year_sites=(single-node home-cluster office unconfigured)
+year_sites=(single-node home-cluster office unconfigured stock-zfs)
 test_year() {
   local site status=0
   for site in "${year_sites[@]}"; do

@@ -2,7 +2,8 @@
 import { daysInYear, drawCalendar } from '../test/year/calendar.ts';
 import { withSiteTimeZone } from '../test/year/local-time.ts';
 import { simulateDays } from '../test/year/simulate.ts';
-import { readYearSite, yearSiteNames } from '../test/year/sites.ts';
+import { yearSiteNames } from '../test/year/sites.ts';
+import { openYearSite } from '../test/year/suggested-site.ts';
 import { judgeYear, type YearFigure } from '../test/year/targets.ts';
 import { buildMaxBudget, type Benchmark, type Measurement } from './measurement.ts';
 
@@ -14,7 +15,7 @@ export const yearBenchmark: Benchmark = {
     for (const name of size === 'tiny' ? ['office'] : args.length === 0 ? yearSiteNames : args) {
       const known = yearSiteNames.find((other) => other === name);
       if (known === undefined) throw new Error(`there is no site ${name}: choose from ${yearSiteNames.join(', ')}`);
-      const site = readYearSite(known);
+      const site = await openYearSite(known);
       const seen = await simulateDays({
         site,
         seed: 1,

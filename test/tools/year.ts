@@ -7,10 +7,10 @@ import { formatEvidence } from '../year/evidence.ts';
 import { formatLocalTime, withSiteTimeZone } from '../year/local-time.ts';
 import type { ReceivedMessage } from '../year/observations.ts';
 import { simulateDays } from '../year/simulate.ts';
-import { readYearSite, yearSiteNames } from '../year/sites.ts';
+import { yearSiteNames } from '../year/sites.ts';
 import { judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
-import { fitsSuggestedConfig, withSuggestedConfig } from '../year/suggested-site.ts';
+import { openYearSite, withSuggestedConfig } from '../year/suggested-site.ts';
 
 const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--healthy] [--suggested] [--list] [--diary FILE] [--mails FILE]
   SITE          one of ${yearSiteNames.join(', ')}
@@ -47,12 +47,10 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
   const days = parseCount(values.days ?? `${daysInYear - firstDay}`);
   if (name === undefined || days === 0) throw new ToolUsageError(usage);
   const { suggested = false } = values;
-  const written = readYearSite(name);
+  const written = await openYearSite(name);
   if (suggested && written.kind !== 'home') throw new ToolUsageError(usage);
   const site = suggested ? await withSuggestedConfig(written) : written;
-  const events = drawCalendar(site, seed).filter(
-    (event) => (only?.includes(event.name) ?? true) && (!suggested || fitsSuggestedConfig(event)),
-  );
+  const events = drawCalendar(site, seed).filter((event) => only?.includes(event.name) ?? true);
   if (values.list === true) {
     for (const event of events)
       console.log(`${formatEvent(event)}${event.nodeNight === undefined ? '' : `, aimed at night ${event.nodeNight}`}`);

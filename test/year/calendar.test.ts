@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drawCalendar, eventKinds, listEventNames } from './calendar.ts';
 import { readYearSite, yearSiteNames } from './sites.ts';
+import { openYearSite } from './suggested-site.ts';
 
 for (const name of yearSiteNames)
-  test(`every kind of event that ${name} can meet happens each year, and falls on a node night`, () => {
-    const site = readYearSite(name);
+  test(`every kind of event that ${name} can meet happens each year, and falls on a node night`, async () => {
+    const site = await openYearSite(name);
     const expected = new Set(listEventNames(site));
     const years = [1, 2, 3, 4].map((seed) => drawCalendar(site, seed));
     for (const events of years) assert.deepEqual(new Set(events.map((event) => event.name)), expected);

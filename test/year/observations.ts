@@ -117,6 +117,7 @@ export class Observations {
   readonly statuses: StatusReading[] = [];
   readonly actions: (Occurrence & { readonly isNeeded: boolean })[] = [];
   readonly rollbacks: (Occurrence & { readonly machine: string; readonly wasHealthy: boolean })[] = [];
+  readonly needlessLosses: Occurrence[] = [];
   readonly keptSnapshots = new Set<string>();
   readonly outlivedSnapshots: Occurrence[] = [];
   readonly obstructingSnapshots: Occurrence[] = [];

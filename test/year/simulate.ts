@@ -15,6 +15,7 @@ import { receiverOrigin, type YearSite } from './sites.ts';
 import { readStatus } from './status-reading.ts';
 import { ownNode, SimSystemd } from './systemd.ts';
 import { recordUnfixedDays } from './unfixed-days.ts';
+import { watchUnsavedRollbacks } from './unsaved-rollbacks.ts';
 import { WorldSampler } from './world-sampler.ts';
 import { KeptSnapshotJudge } from './kept-snapshots.ts';
 
@@ -84,6 +85,7 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
   const life = new Life(site, program, new Owner(program, systemd, recorder, seen, seed, note), seen, note);
   const sampler = new WorldSampler(life, seen);
   const keptSnapshots = new KeptSnapshotJudge(life, seen);
+  watchUnsavedRollbacks(world, site.backupJob.storage, seen);
   program.caller = 'root';
   program.onTold = (_receiver, notification) => {
     sampler.sampleDamage();

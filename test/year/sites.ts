@@ -1,12 +1,12 @@
-/** The sites of the year: reference sites with the configurations that the manual recommends, or with none. */
+/** The sites of the year: reference sites with the configurations that the manual recommends, with the suggested one, or with none. */
 import assert from 'node:assert/strict';
-import type { GuestSpec, WorldSpec } from '../../sim/world/spec.ts';
+import { GiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import { readTasks } from '../docs/task-blocks.ts';
 import { readSite, type SiteName } from '../sites/sites.ts';
 import { keptBackups, type BackupJob } from './backup-job.ts';
 import { isSunday, timeZone } from './local-time.ts';
 
-export const yearSiteNames = ['single-node', 'home-cluster', 'office', 'unconfigured'] as const;
+export const yearSiteNames = ['single-node', 'home-cluster', 'office', 'unconfigured', 'stock-zfs'] as const;
 export type YearSiteName = (typeof yearSiteNames)[number];
 
 export const receiverOrigin = 'https://ntfy.example.org';
@@ -24,7 +24,12 @@ export interface YearSite {
   readonly backupJob: BackupJob;
 }
 
+/** `stock-zfs` has only the owner's own settings here. `openYearSite` adds the suggestion. */
 export function readYearSite(name: YearSiteName): YearSite {
+  if (name === 'stock-zfs') {
+    const backupJob = { storage: 'local', times: ['03:01', '02:58', '03:02'], isDueOn: (day: number) => isSunday(day + 4) };
+    return { name, kind: 'home', world: buildStockZfsWorld(), config: ownerSettings, backupJob };
+  }
   if (name === 'single-node' || name === 'home-cluster') {
     const storage = name === 'single-node' ? 'usb-backup' : 'nas-backup';
     const config = readRecommendedConfig('For a home').replaceAll('usb-backup', storage);
@@ -58,4 +63,41 @@ function buildWorld(site: SiteName, backupStorage: string, changes: Readonly<Rec
     ([id, spec]) => [id, id === backupStorage ? { ...spec, pruneBackups: `keep-last=${keptBackups}` } : spec] as const,
   );
   return { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests), storages: Object.fromEntries(storages) };
+}
+
+/** One server as the installer leaves it, so only `local` accepts backups. Half of its containers have a folder of the node. */
+function buildStockZfsWorld(): WorldSpec {
+  const { nodes, guests = {}, ...world } = buildWorld('single-node', 'local');
+  const withFolder = (vmid: number, folder: string): GuestSpec => {
+    const guest = guests[vmid] ?? assert.fail(`the site has no guest ${vmid}`);
+    return { ...guest, config: { mp0: `/rpool/${folder},mp=/${folder}` } };
+  };
+  const ordinary = Object.entries(guests).filter(([vmid]) => ['105', '110', '111', '112', '113', '114', '128'].includes(vmid));
+  return {
+    ...world,
+    nodes: Object.fromEntries(
+      Object.entries(nodes).map(([name, node]) => [name, { ...node, files: { '/etc/resolv.conf': 'nameserver 10.98.0.110\n' } }]),
+    ),
+    storages: {
+      local: {
+        type: 'dir',
+        content: 'iso,vztmpl,backup',
+        totalBytes: 330 * GiB,
+        usedBytes: 30 * GiB,
+        pruneBackups: `keep-last=${keptBackups}`,
+      },
+      'local-zfs': { type: 'zfspool', content: 'images,rootdir' },
+      // The simulator adds this storage to every world.
+      shared: { type: 'nfs', content: 'iso' },
+    },
+    guests: {
+      ...Object.fromEntries(ordinary),
+      121: withFolder(121, 'films'),
+      122: withFolder(122, 'incoming'),
+      123: withFolder(123, 'books'),
+      125: withFolder(125, 'recordings'),
+      130: withFolder(130, 'recipes'),
+      131: withFolder(131, 'feeds'),
+    },
+  };
 }

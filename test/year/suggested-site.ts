@@ -1,9 +1,8 @@
 /** Gives a home site the unedited output of `proxroll config suggest` instead of the manual's configuration. */
 import assert from 'node:assert/strict';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
-import type { CalendarEvent } from './calendar.ts';
 import { hourMs } from './local-time.ts';
-import { ownerSettings, type YearSite } from './sites.ts';
+import { ownerSettings, readYearSite, type YearSite, type YearSiteName } from './sites.ts';
 import { ownNode } from './systemd.ts';
 
 /** The backup job still runs in the evening at that time, because the judge knows only the usual window. It then moves into the runs. */
@@ -15,7 +14,7 @@ export async function withSuggestedConfig(site: YearSite): Promise<YearSite> {
   return { ...site, config: `${ownerSettings}${out}` };
 }
 
-/** The suggestion has its recipes commented out. */
-export function fitsSuggestedConfig({ name }: CalendarEvent): boolean {
-  return !name.startsWith('recipe-');
+export async function openYearSite(name: YearSiteName): Promise<YearSite> {
+  const site = readYearSite(name);
+  return name === 'stock-zfs' ? withSuggestedConfig(site) : site;
 }

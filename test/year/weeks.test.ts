@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import type { EventName } from './calendar.ts';
 import { withSiteTimeZone } from './local-time.ts';
 import { simulateDays } from './simulate.ts';
-import { readYearSite, type YearSiteName } from './sites.ts';
+import type { YearSiteName } from './sites.ts';
+import { openYearSite } from './suggested-site.ts';
 import { formatMisses, judgeYear } from './targets.ts';
 
 type EventRow = readonly [name: EventName, subject: string, day: number, until: number];
@@ -12,7 +13,7 @@ type EventRow = readonly [name: EventName, subject: string, day: number, until: 
 function testDays(site: YearSiteName, firstDay: number, days: number, rows: readonly EventRow[]): void {
   test(`${days} days on ${site} reach every target`, async () => {
     const events = rows.map(([name, subject, day, until]) => ({ name, subject, day, until }));
-    const seen = await simulateDays({ site: readYearSite(site), seed: 0, events, firstDay, days });
+    const seen = await simulateDays({ site: await openYearSite(site), seed: 0, events, firstDay, days });
     assert.deepEqual(await withSiteTimeZone(() => formatMisses(judgeYear(seen))), []);
     assert.ok(seen.changingRuns.size > 0, 'no run changed anything');
     assert.ok(seen.runsDuringBackup.size > 0, 'no run met the backup job');
@@ -47,3 +48,19 @@ testDays('office', 5, 12, [
   ['bad-release-without-snapshot', '112', 11, 13],
   ['bad-release', '111', 11, 20],
 ]);
+
+testDays('stock-zfs', 3, 6, [
+  ['bad-release-without-snapshot', '121', 3, 20],
+  ['bad-release', '112', 4, 15],
+]);
+
+test('a stock server misses a target if its containers have no backup storage', async () => {
+  const suggested = await openYearSite('stock-zfs');
+  const site = { ...suggested, config: suggested.config.replace(/(type:ct: .*), backup: local/, '$1') };
+  const events = [{ name: 'bad-release', subject: '112', day: 4, until: 15 }] as const;
+  const seen = await simulateDays({ site, seed: 0, events, firstDay: 4, days: 2 });
+  assert.match(
+    (await withSiteTimeZone(() => formatMisses(judgeYear(seen)))).join('\n'),
+    /^rollbacks that discard unsaved writes that would have fitted: .* ct 112 was not saved, although local had room for it$/m,
+  );
+});

@@ -41,7 +41,8 @@ export function expireVendorKey(life: Life, machine: string, { apt, repositories
 }
 
 function defineRecipeEvent(text: string, getBehaviour: (unit: string) => UpdateCommandSpec): EventKind {
-  const hasRecipe = ({ config }: YearSite, { name = '' }: GuestSpec): boolean => config.includes(` ${name}: { update:`);
+  // A suggestion has its recipes commented out.
+  const hasRecipe = ({ config }: YearSite, { name = '' }: GuestSpec): boolean => config.includes(`  ${name}: { update:`);
   return defineGuestEvent(hasRecipe, { days: [2, 60] }, (life, guest) => {
     const system = getSystem(guest);
     life.recipes.faults.set(system, { forMs: 5000, ...getBehaviour(getUnit(guest)) });

@@ -8,6 +8,7 @@ import { wholeSite, type EventKind } from './event-kind.ts';
 
 const ifConfigured = ({ kind }: YearSite): readonly string[] => (kind === 'unconfigured' ? [] : wholeSite());
 const ifFirm = ({ kind }: YearSite): readonly string[] => (kind === 'firm' ? wholeSite() : []);
+const ifBackupsAreExternal = ({ backupJob }: YearSite): readonly string[] => (backupJob.storage === 'local' ? [] : wholeSite());
 
 export const siteEvents = {
   'internet-down': { listSubjects: wholeSite, days: [1, 8], resource: 'repositories', begin: disconnect },
@@ -22,7 +23,7 @@ export const siteEvents = {
       timers.after(startMs - timers.now(), () => timers.after(20 * minuteMs, disconnect(life)));
     },
   },
-  'backup-storage-down': { listSubjects: wholeSite, days: [2, 21], begin: unplugBackupStorage },
+  'backup-storage-down': { listSubjects: ifBackupsAreExternal, days: [2, 21], begin: unplugBackupStorage },
   'mail-down': {
     listSubjects: wholeSite,
     days: [2, 10],
