@@ -28,7 +28,7 @@ import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 import { formatDoubtAdvice } from '../../model/records/open-problems.ts';
-import { listCopiesHeldForDamage } from '../../model/copies/decide-copies.ts';
+import { listCopiesHeldForDamage } from '../../model/copies/held-copies.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 
 export function updateFaults(record: MachineRecord, state: RunState): MachineRecord {

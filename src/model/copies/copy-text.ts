@@ -1,6 +1,6 @@
 /** Words why a copy stays, for `changes`, `status`, the log and the messages. */
 import { getGuestCliTool } from '../guests/guest.ts';
-import type { MachineRecord } from '../records/machine-record.ts';
+import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import { posixQuote } from '../text/posix-quote.ts';
 import { cmd, type RichText } from '../text/rich-text.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
@@ -35,16 +35,18 @@ export interface LeftSnapshot {
   readonly removal: RichText;
 }
 
+/** While a guest's problem is open, its advice names the way back, and its newest snapshot may have the damage. */
 export function listSnapshotsLeftToOwner(records: readonly MachineRecord[]): readonly LeftSnapshot[] {
-  return records.flatMap(({ guest, isGone, ...record }) =>
-    guest === undefined || isGone === true
-      ? []
-      : decideCopies(record, { nowMs: 0 }).flatMap(({ reason, copy: { name = '' } }) =>
-          reason === 'owner'
-            ? { machine: record.title, name, removal: cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}` }
-            : [],
-        ),
-  );
+  return records.flatMap((record) => {
+    const { title: machine, guest, isGone, unfinished = [] } = record;
+    const isProblemOpen = listUnpassedTurns(record).length > 0 || unfinished.some(({ result }) => result === 'failed');
+    if (guest === undefined || isGone === true || isProblemOpen) return [];
+    return decideCopies(record, { nowMs: 0 }).flatMap(({ reason, copy: { name = '' } }) =>
+      reason === 'owner'
+        ? { machine, name, removal: cmd`${getGuestCliTool(guest.kind)} delsnapshot ${guest.vmid} ${posixQuote(name)}` }
+        : [],
+    );
+  });
 }
 
 export function describeLeftSnapshot({ machine, name }: LeftSnapshot): string {

@@ -6,8 +6,6 @@ import { isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.t
 import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import { listCopiesHeldForDamage, listHeldCopies } from './held-copies.ts';
 
-export { listCopiesHeldForDamage };
-
 export interface CopyFacts {
   readonly nowMs: number;
   /** `keep_snapshot_days`. Lowering it brings a date forward, but raising it moves none. Without it, the recorded dates apply. */
