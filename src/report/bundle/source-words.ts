@@ -343,13 +343,13 @@ storage-redundancy storage-server storage-servers storage.cfg storage_servers st
 streams strict string strongswan strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
 subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
 suitable suite suites suits sum summary sun sunday superseded supervise supervisorctl supervisord support support_end supported
-supports sure survive survives suse suspect suspected suspend suspended svc swarm swarm.nodes switch switch-off switched sync
-sync-direction synced synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread system system-site-packages
-systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup systemd-inhibit
-systemd-networkd systemd-run systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id systemd_user_unit systems
-t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp team tee telegram
-telemetry_changed tell template temporarily temporary ten tenth term test test-builtin tested testing tests text text.matchall
-text.split textquery than that thaw thawed the their theirs them themselves then there these they thick thin
+supports sure survive survives suse suspect suspected suspects suspend suspended svc swarm swarm.nodes switch switch-off switched
+sync sync-direction synced synchronisation synchronised syncing syntax sys sys.audit sysctl.extra sysread system
+system-site-packages systemctl systemd systemd-analyze systemd-boot systemd-boot-efi systemd-boot-tools systemd-cryptsetup
+systemd-inhibit systemd-networkd systemd-run systemd-sysusers systemd-tpm2 systemd.set_credential systemd_invocation_id
+systemd_user_unit systems t table tables tag tags tail take taken takes takesback taking tar tarball target targets task tasks tcp
+team tee telegram telemetry_changed tell template temporarily temporary ten tenth term test test-builtin tested testing tests text
+text.matchall text.split textquery than that thaw thawed the their theirs them themselves then there these they thick thin
 thin_pool_autoextend_threshold thing things thinpool thinpools third third-party this those three threshold through throw throws
 thu thursday tib tidy tied time time-to-stop timed timed-out timedatectl timeout timeout_minutes timeoutstopsec timer timer-off
 timer-property timer-was-off timers timerscalendar timersmonotonic times timestamp title tls tmpdir tn_discovery_portal tn_portals
@@ -541,14 +541,14 @@ removepackages renms reoffice reply reshape resolver resolving reswan resync ret
 rpi rpool rs rsync rt rtnetlink rtw runautoclean runclean rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr
 rwxrwxrwt rwxsstt san sas sata savevm scanning schema scheme scriptlet scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary
 selecting selection seq serror setupcon sfc sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3
-smp snapshotting snapstate snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv
-sr srpm stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype
-sufficient sum supportend survey svn swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64 tailscale
-talloc tap tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline
-timeouts timerdelayquery timerunit timezone timing tincd ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit
-triggered ts tsc tun tunl tx ucarp ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises
-uninitialized unique unmet unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username
-usernsexec uutil uxg v252 v3 v5 values valuesonly vault vd verb verifications vfat vfio vg via vip vir virbr virt virtio virtiofsd
-vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan wave waves we weak webhooks weekends wicked
-wiki wireguard wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zt zz
+smp snapshotting snapstate snaptime snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell
+spoke sqv sr srpm stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed
+subtype sufficient sum supportend survey svn swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64
+tailscale talloc tap tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till
+timeline timeouts timerdelayquery timerunit timezone timing tincd ting tofixed tpmstate tpmstate0 tpool traceback transaction
+transmit triggered ts tsc tun tunl tx ucarp ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified
+unifises uninitialized unique unmet unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy
+username usernsexec uutil uxg v252 v3 v5 values valuesonly vault vd verb verifications vfat vfio vg via vip vir virbr virt virtio
+virtiofsd vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan wave waves we weak webhooks
+weekends wicked wiki wireguard wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zt zz
 `;

@@ -17,6 +17,7 @@ import { listRollbackSnapshots } from '../../../model/records/rollback-snapshots
 import type { SnapshotTask } from '../../../model/copies/snapshot-history.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
+import { mayBeSecurityFix, updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
 import { adviseOnTakenBackUpdates } from '../../../model/rejected-versions/rejection-text.ts';
 import type { Rejection } from '../../../model/rejected-versions/rejection.ts';
 import type { OutsideRollback } from '../../../model/run/guest-rollback.ts';
@@ -106,7 +107,9 @@ export async function noteOutsideRollbacks(context: RunContext): Promise<void> {
   if (found.length === 0) return;
   for (const rollback of found) {
     const { title: subject, vmid, snapshot, suspects, error } = rollback;
-    if (suspects.length === 0) continue;
+    // A missing fix or command has opened a problem, which has a message of its own.
+    const isProblem = suspects.some((update) => mayBeSecurityFix(update) || update.name === updateCommandName);
+    if (suspects.length === 0 || (isProblem && error === undefined)) continue;
     const event = `it was rolled back to snapshot ${snapshot} in Proxmox VE`;
     const [headline, advice] =
       error === undefined
