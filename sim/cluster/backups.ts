@@ -1,11 +1,31 @@
 /** The backups on the cluster's storages, the last attempt for each guest on each node, and the vzdump processes that are running. */
-import type { SimGuest } from '../guests/guest.ts';
+import type { SimGuest, SimGuestDisk } from '../guests/guest.ts';
+import { captureSystemState } from '../hosts/system-state.ts';
 import type { SimHosts } from '../world/environment.ts';
 import type { BackupOwner } from '../world/events.ts';
 import type { StoredBackupSpec } from '../world/spec.ts';
 import { parseRetention, selectPrunedBackups } from './retention.ts';
 import type { SimStorages } from './storages.ts';
 import type { SimTask } from './tasks.ts';
+
+/** What a restore gets from a backup. */
+export interface BackupContent {
+  readonly config: string;
+  readonly firewall: string | undefined;
+  readonly disks: readonly SimGuestDisk[];
+  readonly restoreSystem: (() => void) | undefined;
+}
+
+/** vzdump leaves out the lock and the snapshots, and a VM's unused disks. */
+export function captureBackupContent(guest: SimGuest, firewall?: string): BackupContent {
+  const [current = ''] = guest.config.split(/^\n\[/m);
+  return {
+    config: current.replaceAll(guest.kind === 'qemu' ? /^(lock|unused\d+): .*\n/gm : /^lock: .*\n/gm, ''),
+    firewall,
+    disks: guest.backedUpDisks,
+    restoreSystem: guest.inside && captureSystemState(guest.inside),
+  };
+}
 
 export interface SimBackup {
   readonly vmid: number;
@@ -24,6 +44,7 @@ export interface SimBackup {
   /** True if it has failed the backup server's verification. */
   isCorrupt?: boolean;
   readonly owner: BackupOwner;
+  readonly content: BackupContent;
   /** The backup belongs to an earlier guest with this VMID. */
   readonly isOfDestroyed?: boolean;
 }
@@ -163,6 +184,7 @@ export class SimBackups {
       atMs: this.#world.timers.now() - ageMs,
       bytes: spec.archiveBytes ?? getArchiveBytes(guest),
       compression: 'zst',
+      content: captureBackupContent(guest),
       notes,
       isProtected: spec.protected === true,
       owner: spec.byProxroll === true ? 'proxroll' : 'user',

@@ -5,6 +5,7 @@
 import { getQdeviceAddress } from './routes.ts';
 import type { SimCeph } from './ceph.ts';
 import { renderClusterFile, listClusterFiles, type ConfigFileWorld } from './config-files.ts';
+import { writeGuestConfig } from '../guests/guest-config.ts';
 import { SimGuestList } from './guest-list.ts';
 import { formatHaManagerState } from './ha/status.ts';
 import { formatRrdFile } from './resource-status.ts';
@@ -159,13 +160,16 @@ export class SimPmxcfs {
 
   write(node: SimNode, path: string, text: string): ErrnoMessage {
     if (this.made.get(path)?.kind === 'dir') return 'Is a directory';
-    return this.#change(node, () => this.#make(node, path, 'file', text));
+    const guest = this.#world.guests.findIncludingDeleted(Number(/\/(\d+)\.conf$/.exec(path)?.[1]));
+    return this.#changeFile(node, path, () =>
+      guest?.configPath === path ? writeGuestConfig(this.#world, guest, text) : this.#make(node, path, 'file', text),
+    );
   }
 
   remove(node: SimNode, path: string): ErrnoMessage {
     const entry = this.made.get(path);
     if (entry === undefined) return 'ok';
-    return entry.kind === 'dir' ? 'Is a directory' : this.#change(node, () => this.#remove(path));
+    return entry.kind === 'dir' ? 'Is a directory' : this.#changeFile(node, path, () => this.#remove(path));
   }
 
   /**
@@ -199,6 +203,13 @@ export class SimPmxcfs {
     if (!this.#world.corosync.quorate(node)) return 'Permission denied';
     change();
     return 'ok';
+  }
+
+  /** The event makes each such change a place of its own in a sweep. */
+  #changeFile(node: SimNode, path: string, change: () => void): ErrnoMessage {
+    const errno = this.#change(node, change);
+    if (errno === 'ok' && /\d\.(conf|fw)(\.tmp)?$/.test(path)) this.#world.log.record({ type: 'guest.file', node: node.name, path });
+    return errno;
   }
 
   #make(node: SimNode, path: string, kind: PmxcfsEntry['kind'], text: string): void {

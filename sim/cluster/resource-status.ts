@@ -33,7 +33,7 @@ export function formatRrdFile(world: StatusWorld, from: SimNode): string {
     const broadcastMs = lastBroadcastsMs.get(node);
     if (broadcastMs === undefined) return '';
     const { status, up, mem, uptime } = getGuestMetrics(guest, node, broadcastMs);
-    const start = `${node.pve === 9 ? 'pve-vm-9.0' : 'pve2.3-vm'}/${guest.vmid}:${uptime}:${guest.name}:${status}:${guest.template ? 1 : 0}`;
+    const start = `${node.pve === 9 ? 'pve-vm-9.0' : 'pve2.3-vm'}/${guest.vmid}:${uptime}:${guest.shownName}:${status}:${guest.template ? 1 : 0}`;
     return `${start}:${timeByNode.get(node.name)}:${formatUsageColumns(guest, up ? mem : undefined, node.pve)}\n`;
   });
   const nodes = broadcast.map((node) => {
@@ -141,7 +141,7 @@ function buildGuestRow(world: StatusWorld, from: SimNode, guest: SimGuest): Row 
   if (broadcast !== undefined) {
     Object.assign(row, { maxcpu: guest.cores, maxdisk: guest.disks[0]?.bytes ?? 0, maxmem: guest.memoryBytes, mem: broadcast.mem });
     if (from.pve === 9 && node.pve === 9) row['memhost'] = broadcast.mem;
-    Object.assign(row, { name: guest.name, netin: 0, netout: 0 });
+    Object.assign(row, { name: guest.shownName, netin: 0, netout: 0 });
   }
   Object.assign(row, {
     node: guest.node,

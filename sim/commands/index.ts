@@ -71,7 +71,7 @@ import { simulatePvesh } from './cluster/pvesh.ts';
 import { simulatePs } from './system/ps.ts';
 import { simulatePveversion } from './cluster/pveversion.ts';
 import { simulateQm } from './guests/qm.ts';
-import { simulateRestore } from './guests/restore.ts';
+import { simulateRestore, simulateUmount } from './guests/restore.ts';
 import { simulateVzdump } from './guests/vzdump.ts';
 import { simulateShellScript } from './system/sh.ts';
 import { simulateLs, simulateNetstat, simulateTail } from './files/busybox.ts';
@@ -183,6 +183,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   touch: simulateTouch,
   true: simulateTrueCommand,
   udevadm: simulateUdevadm,
+  umount: simulateUmount,
   uname: simulateUname,
   qmrestore: simulateRestore,
   vzdump: simulateVzdump,

@@ -1,6 +1,6 @@
 /** Faults of backups and of the storages that hold them. */
 import { z } from 'zod';
-import { backupFaultKinds, type BackupFaultKind } from '../guests/guest.ts';
+import { backupFaultKinds, restoreFaultKinds, type BackupFaultKind } from '../guests/guest.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 import { defineFaultSyntax, faultVmidSchema } from './syntax.ts';
@@ -31,9 +31,19 @@ function fillStorage({ storages, nodes }: World, id: string): void {
   }
 }
 
+const restoreFaultTitles = {
+  'is-truncated': 'will find its archive truncated',
+  hangs: 'will hang',
+  'is-killed': 'will be killed',
+} as const;
+
 export const backupFaultSyntax = [
   defineFaultSyntax({ guest: faultVmidSchema, 'next-backup': z.enum(backupFaultKinds) }, (fields) =>
     backupFaults.goesWrong(fields.guest, fields['next-backup']),
   ),
+  defineFaultSyntax({ guest: faultVmidSchema, 'next-restore': z.enum(restoreFaultKinds) }, (fields) => ({
+    title: `the next restore of guest ${fields.guest} ${restoreFaultTitles[fields['next-restore']]}`,
+    inject: ({ world }) => void world.guest(fields.guest).restoreFaults.push(fields['next-restore']),
+  })),
   defineFaultSyntax({ 'storage-fills-up': z.string() }, (fields) => backupFaults.storageFillsUp(fields['storage-fills-up'])),
 ];

@@ -6,7 +6,7 @@
  * backup fails and leaves it behind. A boot removes the lock `backup`, but not the lock of the temporary snapshot. Without quorum, the
  * guest cannot be unlocked. Notifications are not simulated.
  */
-import { getArchiveBytes, type SimBackup } from '../cluster/backups.ts';
+import { captureBackupContent, getArchiveBytes, type SimBackup } from '../cluster/backups.ts';
 import { listGuestVolumes, type PoolVolume } from '../cluster/pools.ts';
 import { selectPrunedBackups, type Retention } from '../cluster/retention.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
@@ -246,6 +246,7 @@ export class GuestBackup {
     const unfinished: SimBackup = {
       ...{ vmid, kind, storage, compression, owner, node: node.name, atMs: this.#beganMs },
       ...{ bytes: undefined, notes: undefined, isProtected: false },
+      content: captureBackupContent(this.#guest, this.#world.pmxcfs.read(node, `firewall/${vmid}.fw`)),
     };
     const name = backups.getVolid(unfinished).replace(/^[^/]+\//, '');
     this.#info(

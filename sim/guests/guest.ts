@@ -41,6 +41,18 @@ export type SnapshotLock = (typeof snapshotLocks)[number];
 export const backupFaultKinds = ['fails', 'hangs', 'is-killed', 'vanishes'] as const;
 export type BackupFaultKind = (typeof backupFaultKinds)[number];
 
+export const restoreFaultKinds = ['is-truncated', 'hangs', 'is-killed'] as const;
+export type RestoreFaultKind = (typeof restoreFaultKinds)[number];
+
+/** A volume that a restore has made. */
+export interface RestoredVolume {
+  writtenBytes: number;
+  isComplete: boolean;
+  /** True once an unlocked configuration has named it. */
+  isInUse: boolean;
+  onAttached: (() => void) | undefined;
+}
+
 export const restartDamageKinds = ['resolver', 'service', 'storages'] as const;
 export type RestartDamageKind = (typeof restartDamageKinds)[number];
 
@@ -63,6 +75,14 @@ export class SimGuest {
   disks: readonly SimGuestDisk[];
   /** What the storages know about its disks, by volume ID. `listGuestVolumes` fills this. */
   readonly volumes = new Map<string, SimVolume>();
+  /** The volumes of this VMID that its configuration does not name. */
+  detachedDisks: readonly SimGuestDisk[] = [];
+  readonly deletedVolumes = new Set<string>();
+  readonly restoredVolumes = new Map<string, RestoredVolume>();
+  /** How the next restores go wrong, in order. */
+  readonly restoreFaults: RestoreFaultKind[] = [];
+  /** The node's boot during which a restore has mounted its new volumes, until they are unmounted. */
+  mountedInBoot: string | undefined;
   shutdownMs: number | 'never' | undefined;
   /** Called whenever the configuration file is written or moved. */
   onConfigWrite: (() => void) | undefined;
@@ -151,6 +171,8 @@ export class SimGuest {
   #extra: Readonly<Record<string, string>>;
   /** Pending configuration changes that take effect at the next start. */
   #pendingConfig: Readonly<Record<string, string>> = {};
+  /** The comments of a file that was written as a whole. Such a guest has no generated lines. */
+  #writtenComments: string | undefined;
   readonly #damaged: boolean;
   #lock: string | undefined;
   #node: string;
@@ -212,6 +234,12 @@ export class SimGuest {
 
   get title(): string {
     return `${this.kind === 'qemu' ? 'vm' : 'ct'} ${this.vmid}`;
+  }
+
+  /** Proxmox VE makes a name up for a guest whose configuration has none, as during its restore. */
+  get shownName(): string {
+    if (this.#writtenComments === undefined || (this.#extra['name'] ?? this.#extra['hostname']) !== undefined) return this.name;
+    return this.kind === 'qemu' ? `VM ${this.vmid}` : `CT${this.vmid}`;
   }
 
   /** The first address is the guest's main one. */
@@ -346,6 +374,26 @@ export class SimGuest {
     if (!this.up) this.applyPendingConfig();
   }
 
+  /** @param known - The volumes that exist, for the size of an unused one. */
+  replaceConfig(text: string, known: readonly SimGuestDisk[]): void {
+    const { comments, values } = parseConfigText(text);
+    const { lock, onboot, ...extra } = values;
+    this.#extra = extra;
+    this.#writtenComments = comments;
+    this.#pendingConfig = {};
+    this.onBoot = onboot === '1';
+    this.#snapshots = [...text.matchAll(/^\[(.+)\]$/gm)].map(([, name = '']) => name);
+    const isMain = ({ key }: SimGuestDisk): number => Number(key === 'rootfs' || key === 'scsi0');
+    this.disks = parseExtraDisks(extra)
+      .map((disk) => ({
+        ...disk,
+        bytes: known.find(({ volume, storage }) => volume === disk.volume && storage === disk.storage)?.bytes ?? disk.bytes,
+      }))
+      .sort((a, b) => isMain(b) - isMain(a));
+    this.lock = lock;
+    this.#text = text;
+  }
+
   applyPendingConfig(): void {
     this.#extra = { ...this.#extra, ...this.#pendingConfig };
     this.#pendingConfig = {};
@@ -361,7 +409,7 @@ export class SimGuest {
 
   /** The content of the configuration file. */
   get config(): string {
-    this.#text ??= (this.kind === 'qemu' ? secretLines : '').concat(
+    this.#text ??= (this.#writtenComments ?? (this.kind === 'qemu' ? secretLines : '')).concat(
       ...Object.entries(this.configLines).map(([key, value]) => `${key}: ${value}\n`),
       this.#damaged ? 'cores\u0000 2\n' : '',
       ...this.snapshots.map(
@@ -385,9 +433,10 @@ export class SimGuest {
 
   /** All configuration values by key, in the order that `qm config` prints them. */
   get configLines(): Readonly<Record<string, string>> {
-    const lines: Record<string, string> = { ...(this.kind === 'qemu' ? this.#qemuLines() : this.#lxcLines()) };
+    const isGenerated = this.#writtenComments === undefined;
+    const lines: Record<string, string> = isGenerated ? (this.kind === 'qemu' ? this.#qemuLines() : this.#lxcLines()) : {};
     if (this.onBoot) lines['onboot'] = '1';
-    if (this.tags.length > 0) lines['tags'] = this.tags.join(';');
+    if (isGenerated && this.tags.length > 0) lines['tags'] = this.tags.join(';');
     if (this.template) lines['template'] = '1';
     if (this.#lock !== undefined) lines['lock'] = this.#lock;
     for (const { key, storage, volume, bytes } of this.disks) lines[key] ??= `${storage}:${volume},size=${Math.ceil(bytes / GiB)}G`;
@@ -432,6 +481,15 @@ export class SimGuest {
 
 /** Every VM configuration contains these planted secrets, and an invariant checks that they never leak. */
 const secretLines = '#root password%3A planted-note-7f3a\ncipassword: planted-cipassword-5e1d\n';
+
+/** Parses the current section. The value of a key that is repeated has the further lines in it, as in a world's description. */
+export function parseConfigText(text: string): { readonly comments: string; readonly values: Record<string, string> } {
+  const [current = ''] = text.split(/^\[/m);
+  const values: Record<string, string> = {};
+  for (const [line, key = '', value = ''] of current.matchAll(/^([a-z][\w.-]*): ?(.*)$/gm))
+    values[key] = values[key] === undefined ? value : `${values[key]}\n${line}`;
+  return { comments: (current.match(/^#.*\n/gm) ?? []).join(''), values };
+}
 
 function buildMainDisks(kind: 'qemu' | 'lxc', vmid: number, spec: GuestSpec, storageType: string): SimGuestDisk[] {
   const bytes = spec.diskBytes ?? 8 * GiB;

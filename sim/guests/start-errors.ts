@@ -1,5 +1,6 @@
 /** What a guest needs from its node apart from disks, and the error of the start task if something is missing. */
 import type { SimGuest } from './guest.ts';
+import { getVolumeId } from './guest-config.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { getFileMode, getSnippetPath } from '../hosts/paths.ts';
 import type { SimStorages } from '../cluster/storages.ts';
@@ -14,6 +15,10 @@ export function findGuestStartError(world: StorageWorld, guest: SimGuest, node: 
   const lines = guest.configLines;
   const missing = [...guest.volumes.values()].find(({ missingFor }) => missingFor !== undefined);
   if (missing !== undefined) return `no such logical volume ${volumeGroup}/${missing.name}`;
+  const deleted = guest.disks.map(getVolumeId).find((id) => guest.deletedVolumes.has(id) && !id.includes('cloudinit'));
+  if (deleted !== undefined) return `volume '${deleted}' does not exist`;
+  // A start generates the cloud-init drive again.
+  guest.deletedVolumes.clear();
   return (
     checkHookScript(world, guest, node, lines['hookscript']) ??
     (guest.kind === 'qemu' ? checkCpuCount(node, lines) : checkHostPaths(node, lines))

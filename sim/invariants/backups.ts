@@ -7,12 +7,13 @@ import type { TimedWorldCommand } from '../world/events.ts';
 import { readBackupStorage, readRecentBackupAgeMs } from './configuration.ts';
 import { describeCommand } from './disruptions.ts';
 import { findFirstViolation, getConfigAt, splitIntoRuns, type RunHistory } from './history.ts';
+import { isRequestedRollback } from './patched-guests.ts';
 import type { SimBackup } from '../cluster/backups.ts';
 
 export function checkBackupsKept(history: RunHistory): string | undefined {
   const { world, facts, journal } = history;
   for (const command of world.log.commands) {
-    if (command.action === 'restore') return describeCommand(command);
+    if (command.action === 'restore' && !isRequestedRollback(history, command.targetVmid, command.at)) return describeCommand(command);
     if (command.action !== 'backup') continue;
     const { machine, vmid, storage, atMs } = command;
     if (readBackupStorage(vmid, { world, config: getConfigAt(history, atMs) }) !== storage)

@@ -56,6 +56,12 @@ const phrases: readonly PhraseParser[] = [
   ['guest 101 was not moved', /^guest (?<guest>\d+) was not moved$/, matchGuestEvent('migration.failed')],
   ['backup of guest 101 begins', /^backup of guest (?<guest>\d+) begins$/, matchGuestEvent('backup.started')],
   ['backup of guest 101 ends', /^backup of guest (?<guest>\d+) ends$/, matchGuestEvent('backup.ended')],
+  ['restore of guest 101 begins', /^restore of guest (?<guest>\d+) begins$/, matchGuestEvent('restore.began')],
+  [
+    'a file of guest 101 changes',
+    /^a file of guest (?<guest>\d+) changes$/,
+    (vmid) => (event) => event.type === 'guest.file' && new RegExp(`\\D${vmid}\\.`).test(event.path),
+  ],
   ['rollback of guest 101 begins', /^rollback of guest (?<guest>\d+) begins$/, matchGuestEvent('guest.went-back')],
   [
     'a disk of guest 101 is removed',

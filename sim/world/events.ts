@@ -72,6 +72,12 @@ export type WorldEvent =
       /** True if a snapshot or a backup holds the guest as it was when it last ran. */
       readonly isSaved: boolean;
     }
+  /** A restore over an existing guest has begun. */
+  | { readonly type: 'restore.began'; readonly vmid: number; readonly title: string; readonly wasUnderHa: boolean }
+  /** A guest's configuration or firewall rules, or a restore's copy of them, were written or removed as a whole. */
+  | { readonly type: 'guest.file'; readonly node: string; readonly path: string }
+  /** The run has deleted a volume that the guest still needed. */
+  | { readonly type: 'disk.lost'; readonly title: string; readonly volume: string; readonly why: string }
   /** A guest's volume on LVM-thin was removed, or created again. */
   | { readonly type: 'volume'; readonly vmid: number; readonly title: string; readonly volume: string; readonly exists: boolean }
   /** The run has asked for a rollback that the storage would refuse. `forMs` is the time since somebody else last changed that storage. */
@@ -237,7 +243,7 @@ export type WorldCommand =
   | { readonly action: 'ceph-stop'; readonly machine: string; readonly daemon: string }
   | { readonly action: 'unhold'; readonly machine: string }
   /** `machine` is the backup's volume. */
-  | { readonly action: 'restore'; readonly machine: string }
+  | { readonly action: 'restore'; readonly machine: string; readonly targetVmid: number }
   | GuestCommand;
 
 /** `node` is where the guest is when the command arrives, and `wasUp` says whether it is running there. */
@@ -344,6 +350,12 @@ function describeEvent(event: WorldEvent): { subject: string; text: string; isPr
       return { subject: event.title, text: `stopped (${event.why})`, isPrinted: true };
     case 'volume':
       return { subject: event.title, text: `${event.volume} ${event.exists ? 'created' : 'removed'}`, isPrinted: false };
+    case 'restore.began':
+      return { subject: event.title, text: 'restore begins', isPrinted: true };
+    case 'guest.file':
+      return { subject: event.node, text: `changes ${event.path}`, isPrinted: false };
+    case 'disk.lost':
+      return { subject: event.title, text: `${event.volume} is deleted, although ${event.why}`, isPrinted: true };
     case 'rollback.doomed':
       return { subject: event.title, text: `cannot be rolled back: ${event.why}`, isPrinted: false };
     case 'snapshot.fills-metadata':

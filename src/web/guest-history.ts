@@ -7,7 +7,7 @@ import { parseGuestTitle } from '../model/guests/guest-title.ts';
 import { formatGuestTitle } from '../model/guests/guest.ts';
 import type { GuestFingerprint } from '../model/records/guest-fingerprint.ts';
 import { findMachineRecord } from '../model/records/machine-record.ts';
-import { listRollbackSnapshots } from '../model/records/rollback-snapshots.ts';
+import { listRollbackCopies } from '../model/records/rollback-snapshots.ts';
 import type { StateStore } from '../ports/store.ts';
 import { findGuestPatch, type GuestPatch } from '../report/history/guest-patches.ts';
 import type { RenderCache } from './render-cache.ts';
@@ -17,8 +17,9 @@ export const maxShownPatches = 10;
 export interface GuestHistory {
   /** The newest comes first. */
   readonly patches: readonly GuestPatch[];
-  /** The time of the newest snapshot to which the guest can return. */
+  /** The time of the newest snapshot or backup to which the guest can return. */
   readonly snapshotAtMs: number | undefined;
+  readonly isBackup?: true;
 }
 
 /** Returns `undefined` for any other machine. */
@@ -27,7 +28,8 @@ export async function readGuestHistory(store: StateStore, title: string, cache: 
   if (named === undefined) return undefined;
   const record = findMachineRecord(await readMachineRecords(store), title);
   const patches = await cache('guest-patches', title, () => readLatestPatches(store, record?.guest ?? named));
-  return { patches, snapshotAtMs: listRollbackSnapshots(record).at(-1)?.atMs };
+  const copy = listRollbackCopies(record).at(-1);
+  return { patches, snapshotAtMs: copy?.atMs, ...(copy?.backup === undefined ? {} : { isBackup: true }) };
 }
 
 async function readLatestPatches(store: StateStore, guest: GuestFingerprint): Promise<readonly GuestPatch[]> {

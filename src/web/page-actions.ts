@@ -1,5 +1,6 @@
 /** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
+import { copyNamePattern } from '../model/records/rollback-snapshots.ts';
 import { lastStartSchema } from '../engine/stored-runs/last-start.ts';
 import { maxRunReasonLength } from '../model/run/audit.ts';
 import { fromStored, webUiResultLayout } from '../model/stored-names.ts';
@@ -26,7 +27,7 @@ const reason = z.string().max(maxRunReasonLength).optional();
 const schedule = scheduleNameSchema.optional();
 
 const vmid = z.string().regex(/^[1-9]\d{2,8}$/);
-const snapshot = z.string().regex(/^[A-Za-z][\w-]{1,39}$/);
+const snapshot = z.string().regex(copyNamePattern);
 
 const actionSchema = z.discriminatedUnion('wish', [
   /** Lists all nodes and guests, which only root can do. */

@@ -24,6 +24,7 @@ import {
 import { packageInstallTimesQuery, packagesOwningFilesQuery } from '../../src/clients/apt/dpkg.ts';
 import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
 import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
+import * as restore from '../../src/stages/os-patching/clients/guest-restore.ts';
 import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots.ts';
 import {
   deleteBackupCommand,
@@ -75,6 +76,7 @@ import {
   thinPoolOfDeviceQuery,
   thinPoolThresholdQuery,
   thinPoolUsageQuery,
+  thinVolumeUsageQuery,
 } from '../../src/clients/linux/thin-pool.ts';
 import { kernelRouteQuery } from '../../src/stages/pve/clients/routes.ts';
 import { everyClient } from './every-client.ts';
@@ -143,6 +145,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   volumePathQuery: [volumePathQuery],
   imageNamesQuery: [imageNamesQuery],
   thinPoolUsageQuery: [thinPoolUsageQuery],
+  thinVolumeUsageQuery: [thinVolumeUsageQuery],
   thinPoolLayoutQuery: [thinPoolLayoutQuery],
   thinPoolThresholdQuery: [thinPoolThresholdQuery],
   logicalVolumesQuery: [logicalVolumesQuery],
@@ -222,6 +225,21 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   protectBackupCommand: [(word) => protectBackupCommand(word, word, 'run'), (word) => protectBackupCommand('pve1', 'usb:a', word)],
   unprotectBackupCommand: [(word) => unprotectBackupCommand(word, word)],
   deleteBackupCommand: [deleteBackupCommand],
+  archivedConfigQuery: [restore.archivedConfigQuery],
+  clusterFileQuery: [restore.clusterFileQuery],
+  deleteVolumeCommand: [restore.deleteVolumeCommand],
+  storageFreeBytesQuery: [restore.storageFreeBytesQuery],
+  guestVolumesQuery: [(word) => restore.guestVolumesQuery({ ...guest, node: 'pve1' }, word)],
+  moveClusterFile: [(word) => restore.moveClusterFile(at, word, '/a'), (word) => restore.moveClusterFile(at, '/a', word)],
+  removeClusterFiles: [(word) => restore.removeClusterFiles(at, word)],
+  replaceClusterFile: [(word) => restore.replaceClusterFile(at, word, '')],
+  restoreJobArgv: [
+    (word) => restore.restoreJobArgv({ kind: 'qemu', vmid: 101, node: 'pve1' }, word, ''),
+    (word) => restore.restoreJobArgv({ kind: 'lxc', vmid: 101, node: 'pve1' }, word, ''),
+    (word) => restore.restoreJobArgv({ kind: 'lxc', vmid: 101, node: 'pve1' }, 'usb:a', `rootfs: ${word}:a,size=1G`),
+  ],
+  failedWriteQuery: [],
+  unmountRestoreCommand: [],
   vzdumpArgv: [(word) => vzdumpArgv(120, word, 'snapshot', 'run'), (word) => vzdumpArgv(120, 'usb', 'snapshot', word)],
   deleteSnapshotArgv: [(word) => snapshots.deleteSnapshotArgv(guest, word)],
   repairSnapshotArgv: [(word) => snapshots.repairSnapshotArgv(guest, word, 'roll-back')],

@@ -294,6 +294,7 @@ const folderOrders: Readonly<Record<string, readonly string[]>> = {
     'snapshot-repair',
     'copies',
     'snapshots',
+    'restore',
     'backup',
     'saved-state',
     'rollback',

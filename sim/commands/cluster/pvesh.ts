@@ -6,6 +6,7 @@ import type { SimProcess } from '../../hosts/process.ts';
 import { sharedStorageTypes } from '../../cluster/storages.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
 import { findLocalGuestOrFail } from '../guests/guest-command.ts';
+import { printGuestVolumes } from '../storage/guest-volumes.ts';
 import { printStoredBackups, updateStoredBackup } from '../storage/backup-volumes.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 import { printMigrationPreconditions } from './migration-preconditions.ts';
@@ -32,7 +33,11 @@ export function simulatePvesh(process: SimProcess): number {
   if (verb === 'get' && upid !== undefined) return printTaskLog(process, upid, options);
   const [, node, storage] = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(path) ?? [];
   if (verb === 'get' && node === process.node.name && storage !== undefined)
-    return printStoredBackups(process, storage, options.includes('--vmid') ? options[options.indexOf('--vmid') + 1] : undefined);
+    return (options.includes('images') || options.includes('rootdir') ? printGuestVolumes : printStoredBackups)(
+      process,
+      storage,
+      options.includes('--vmid') ? options[options.indexOf('--vmid') + 1] : undefined,
+    );
   const [, owner, kind, vmid] = /^\/nodes\/([^/]+)\/(qemu|lxc)\/(\d+)\/feature$/.exec(path) ?? [];
   if (verb === 'get' && owner === process.node.name && options[options.indexOf('--feature') + 1] === 'snapshot')
     return printSnapshotSupport(process, kind === 'lxc' ? 'lxc' : 'qemu', vmid);

@@ -65,10 +65,21 @@ export function simulateInstallCommand(process: SimProcess): number {
 /** Simulates `mv -f FROM TO`. */
 export function simulateMv(process: SimProcess): number {
   const [from = '', to = ''] = process.argv.slice(-2);
+  if (isInPmxcfs(from)) return moveInPmxcfs(process, from, to);
   const text = process.node.files.get(from);
   if (text === undefined) return process.fail(1, `mv: cannot stat '${from}': No such file or directory`);
   process.node.files.delete(from);
   process.node.files.set(to, text);
+  return 0;
+}
+
+function moveInPmxcfs(process: SimProcess, from: string, to: string): number {
+  const { world, node } = process;
+  const text = world.pmxcfs.made.get(toPmxcfsPath(from))?.text;
+  if (text === undefined) return process.fail(1, `mv: cannot stat '${from}': No such file or directory`);
+  const errno = world.pmxcfs.write(node, toPmxcfsPath(to), text);
+  if (errno !== 'ok') return process.fail(1, `mv: cannot move '${from}' to '${to}': ${errno}`);
+  world.pmxcfs.remove(node, toPmxcfsPath(from));
   return 0;
 }
 

@@ -13,6 +13,7 @@ import {
   simulateGuestStop,
   simulateGuestUnlock,
 } from './lifecycle.ts';
+import { simulateRestore } from './restore.ts';
 import { simulateSnapshotDelete, simulateSnapshotList, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
 import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 
@@ -51,6 +52,8 @@ export function simulateQm(process: SimProcess): number | Promise<number> {
       return simulateSnapshotRollback(process, 'qemu', args);
     case 'listsnapshot':
       return simulateSnapshotList(process, 'qemu', args);
+    case 'create':
+      return simulateRestore(process);
     case 'unlock':
       return simulateGuestUnlock(process, 'qemu', args);
     case '':

@@ -136,7 +136,7 @@ export async function simulateSnapshotRollback(
   });
 }
 
-function isLastStateSaved({ world }: SimProcess, guest: SimGuest): boolean {
+export function isLastStateSaved({ world }: SimProcess, guest: SimGuest): boolean {
   if (guest.up) return false;
   const stop = world.log.entries.filter(({ event }) => event.type === 'guest.stopped' && event.vmid === guest.vmid).at(-1);
   const backups = world.backups.all.filter(({ vmid, bytes }) => vmid === guest.vmid && bytes !== undefined);

@@ -54,7 +54,12 @@ function listRows({ world, node }: SimProcess): readonly Row[] {
     [
       ...(volume.missingFor === undefined ? [volume.name] : []),
       ...volume.snapshots.map(({ name }) => formatThinSnapshotName(volume.name, name)),
-    ].map((name) => ({ lv_name: name, lv_size: String(disk.bytes), pool_lv: disk.storage })),
+    ].map((name) => ({
+      lv_name: name,
+      lv_size: String(disk.bytes),
+      data_percent: name === volume.name ? '25.00' : '',
+      pool_lv: disk.storage,
+    })),
   );
   return [...pools, ...volumes].sort((a, b) => (a.lv_name < b.lv_name ? -1 : 1)).map((row) => ({ ...emptyRow, ...row }));
 }

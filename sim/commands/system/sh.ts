@@ -20,6 +20,8 @@ import { simulateJournalctl } from './journalctl.ts';
 import { simulatedKeyScripts } from '../services/openssl.ts';
 import { simulatedUpdateJobScripts } from '../services/update-job.ts';
 import { simulatePct } from '../guests/pct.ts';
+import { simulateRestoreScript } from '../guests/restore.ts';
+import { restoreScript } from '../../../src/stages/os-patching/clients/guest-restore.ts';
 import { simulateQm } from '../guests/qm.ts';
 import { simulateSystemctl } from './systemctl.ts';
 import { changelogScript } from '../../../src/clients/apt/changelog.ts';
@@ -64,6 +66,7 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === aptPinsWrapperScript) return runAptWithPins(process);
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && Object.values(snapshotRepairScripts).some((known) => known === script)) return runGuestCommandChain(process);
+  if (flag === '-c' && script === restoreScript) return simulateRestoreScript(process);
   if (flag === '-c' && script === aptTrialScript) return simulateAptTrial(process);
   if (flag === '-c' && script === releaseSurveyScript) return printReleaseSurvey(process);
   if (flag === '-c' && script === bootPartitionSpaceScript) return printBootPartitionSpace(process);

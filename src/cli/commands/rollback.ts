@@ -17,6 +17,7 @@ import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import { notStartedOutput } from '../json/status.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { type GuestRollbackOptions, parseGuestRollbackRequest, rollBackGuest } from './rollback-guest.ts';
+import { copyNamePattern } from '../../model/records/rollback-snapshots.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
 
 interface RollbackOptions extends GuestRollbackOptions {
@@ -27,7 +28,7 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
   const command = program
     .command('rollback <machine>')
     .description("take back a guest's last update, or a node's kernel or package")
-    .option('--snapshot <name>', "for a guest: an older one of proxroll's snapshots")
+    .option('--snapshot <name>', "for a guest: an older one of proxroll's snapshots or backups")
     .option('--no-save', 'for a guest: discard its present state without saving it first')
     .option('--package <name>', 'for a node: the bad package, which returns to its version from before the last run, or the bad kernel');
   addReasonOption(addAcceptOption(command))
@@ -39,9 +40,9 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
 
 async function rollBack(session: CliSession, node: string, options: RollbackOptions): Promise<void> {
   const { package: name, snapshot, save, accept, reason, dryRun, yes, json } = options;
-  if (snapshot !== undefined && !/^[a-z][\w-]{1,39}$/i.test(snapshot))
+  if (snapshot !== undefined && !copyNamePattern.test(snapshot))
     throw new CommandRefusedError(
-      `${toSingleLine(snapshot, 100)} is not the name of a snapshot`,
+      `${toSingleLine(snapshot, 100)} is not the name of a snapshot or backup`,
       '',
       'give the name that Proxmox VE shows',
     );

@@ -68,6 +68,13 @@ export function thinPoolUsageQuery(name: string): Query<ThinPoolUsage> {
   });
 }
 
+/** Reads how much of its pool a volume takes. LVM does not know that for an inactive one. */
+export function thinVolumeUsageQuery(name: string): Query<number | undefined> {
+  return lvsQuery(name, byteOptions, usageColumns.pick({ lv_size: true, data_percent: true }), ([volume]) =>
+    volume === undefined || volume.data_percent === '' ? undefined : Math.ceil((volume.lv_size * volume.data_percent) / 100),
+  );
+}
+
 const profileSchema = z.string().regex(/^([\w+.][\w+.-]{0,126})?$/);
 const layoutColumns = z.object({
   lv_size: numberSchema,

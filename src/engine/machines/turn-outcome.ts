@@ -44,6 +44,7 @@ import {
 } from '../../model/run/cause.ts';
 import { buildWaveName, findWave } from '../journal/turn-waves.ts';
 import { cmd, rich, type RichText, joinText } from '../../model/text/rich-text.ts';
+import { getCopyKind } from '../../model/records/rollback-snapshots.ts';
 import { formatGuestRollbackCommand, toGuestRollbackRequest } from '../../model/run/guest-rollback.ts';
 
 export async function endSuccessfulTurn(machinePlan: MachinePlan, restartNotes: readonly Cause[], context: RunContext): Promise<void> {
@@ -278,7 +279,8 @@ function describeFailedUndoStep(step: MachineStep, cause: Cause, undone: Cause, 
   if (!isRolledBackToSnapshot(step, context.state())) return [prefixCause('its changes could not be undone: ', cause)];
   // The headline of a failed verification blames the update, which is gone by now.
   const headline = isStepOfKind(step, 'prove') ? 'still does not work' : cause.headline;
-  return [prefixCause('the guest was rolled back to its snapshot, but ', { ...cause, headline })];
+  const kind = getCopyKind(context.state().guestRollback?.snapshot ?? '');
+  return [prefixCause(`the guest was rolled back to its ${kind}, but `, { ...cause, headline })];
 }
 
 function findUndoWave(machine: string, context: RunContext): PlannedStepGroup | undefined {

@@ -110,5 +110,5 @@ export async function deleteUnusedRunRequest(store: StateStore, warn: (text: str
 
 /** Returns true if systemd passes the argument on unchanged, without splitting or expanding it. */
 export function isSafeSystemdArgument(argument: string): boolean {
-  return /^[A-Za-z0-9/_.,@+-]+$/.test(argument);
+  return /^[A-Za-z0-9/_.,:@+-]+$/.test(argument);
 }

@@ -16,7 +16,7 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
 
 /** Source: `mountpoint_backup_enabled` in PVE::LXC::Config, and `get_backup_volumes` in PVE::QemuConfig. */
-function isInBackup(kind: GuestKind, { key, use, backup }: GuestVolume): boolean {
+export function isInBackup(kind: GuestKind, { key, use, backup }: GuestVolume): boolean {
   return kind === 'qemu' ? backup !== false : key === 'rootfs' || (use === 'disk' && backup === true);
 }
 

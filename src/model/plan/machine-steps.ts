@@ -125,7 +125,7 @@ const machineSteps = {
   'ha-off': { role: 'ha-handover', disruption: 'affected', activity: 'taking it out of HA for its rollback' },
   'shut-down': { role: 'rollback', disruption: 'down', activity: 'shutting down', showsReason: true },
   'save-state': { role: 'rollback', disruption: 'down', activity: 'saving its present state' },
-  'roll-back': { role: 'rollback', disruption: 'down', activity: 'rolling back to its snapshot', showsReason: true },
+  'roll-back': { role: 'rollback', disruption: 'down', activity: 'rolling back', showsReason: true },
   start: { role: 'rollback', disruption: 'none', activity: 'starting' },
   'ha-on': { role: 'ha-handover', disruption: 'affected', activity: 'handing it back to HA' },
 

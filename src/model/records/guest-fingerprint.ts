@@ -17,7 +17,10 @@ export type GuestFingerprint = Readonly<z.infer<typeof guestFingerprintSchema>>;
 export function getGuestFingerprint(guest: GuestFacts): GuestFingerprint {
   const { kind, vmid, config } = guest;
   const macs = config.known ? config.value.macs : undefined;
-  return { kind, vmid, ...omitUndefined({ name: findGuestName(guest), uid: getGuestUid(guest), macs }) };
+  const shown = findGuestName(guest);
+  // During a restore, the configuration has no name and no network card, and Proxmox VE makes a name up.
+  const name = macs === undefined && shown === (kind === 'qemu' ? `VM ${vmid}` : `CT${vmid}`) ? undefined : shown;
+  return { kind, vmid, ...omitUndefined({ name, uid: getGuestUid(guest), macs }) };
 }
 
 /**

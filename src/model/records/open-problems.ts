@@ -9,7 +9,7 @@ import { listHeldCopies } from '../copies/held-copies.ts';
 import type { Fault, TurnBrief, UnverifiedTurn } from './turn-facts.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatGuestRollbackCommand } from '../run/guest-rollback.ts';
-import { listRollbackSnapshots } from './rollback-snapshots.ts';
+import { listRollbackCopies, listRollbackSnapshots } from './rollback-snapshots.ts';
 
 export interface MachineProblem {
   readonly machine: string;
@@ -45,7 +45,7 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly savedUntilMs?: number;
   /** True if that copy is a backup which lacks some volumes or paths. */
   readonly isSavePartial?: true;
-  /** The copy from before the problem. Without `snapshot`, it is a backup. */
+  /** The copy from before the problem. `snapshot` is its name, unless it is a backup that can only become a new guest. */
   readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
   readonly missingFix?: MissingFix;
 }
@@ -157,9 +157,16 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
       savedUntilMs: saved?.retention?.untilMs,
       isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
-      wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: snapshot?.name }) },
+      wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: findRollbackName(copy, record) }) },
     } as const),
   };
+}
+
+/** The turn that has kept a backup has found out whether `proxroll rollback` can restore it, and has advised that command if so. */
+function findRollbackName({ name, backup, advice }: GuestCopy, { guest }: MachineRecord): string | undefined {
+  if (name === undefined || backup === undefined || advice === undefined) return name;
+  const command = String(formatGuestRollbackCommand({ guest: `${guest?.vmid}`, snapshot: name }));
+  return advice.some((step) => step.command === command) ? name : undefined;
 }
 
 function findState({ ignoredShutdown, autostartOff }: MachineRecord, fault: AnyFault): ProblemFacts['state'] {
@@ -172,7 +179,7 @@ function listCopyAdvice(copy: GuestCopy, record: MachineRecord): readonly Advice
   if (copy.isMissing === true) return [{ text: `${describeCopy(copy)} is gone or corrupt, and a newer one may hold the damage` }];
   if (copy.advice !== undefined) return copy.advice;
   const text = `${describeCopy(copy)} is from before that`;
-  const snapshot = listRollbackSnapshots(record).find((one) => one === copy)?.name;
+  const snapshot = listRollbackCopies(record).find((one) => one === copy)?.name;
   if (snapshot === undefined || record.guest === undefined) return [{ text }];
   const command = formatGuestRollbackCommand({ guest: `${record.guest.vmid}`, snapshot });
   return toAdviceSteps(rich`${text}; to roll back and discard everything written since ${formatZonedDateTime(copy.atMs)}: ${command}`);

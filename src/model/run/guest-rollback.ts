@@ -3,6 +3,7 @@ import type { MachineStageName } from '../plan/machine-steps.ts';
 import type { GuestFingerprint } from '../records/guest-fingerprint.ts';
 import type { PackageChange } from '../packages/package-set.ts';
 import { omitUndefined } from '../omit-undefined.ts';
+import { getCopyKind } from '../records/rollback-snapshots.ts';
 import { posixQuote } from '../text/posix-quote.ts';
 import { type RichText, cmd, rich } from '../text/rich-text.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
@@ -22,6 +23,7 @@ export interface GuestRollback {
   readonly title: string;
   readonly stage: MachineStageName;
   readonly guest: GuestFingerprint;
+  /** The name of a snapshot, or the volume ID of a backup. */
   readonly snapshot: string;
   readonly snapshotAtMs: number;
   /** The runs whose work on the guest is taken back, oldest first. The first one has taken the snapshot, and has the baseline. */
@@ -58,8 +60,8 @@ export function adviseOnFailedSave(rollback: GuestRollback, remedy: string): Ric
   return rich`${remedy}, then: ${retry}; to roll back without saving, and lose all changes since ${formatZonedDateTime(rollback.snapshotAtMs)}: ${unsaved}`;
 }
 
-export function formatGuestRollbackTarget({ snapshotAtMs }: GuestRollback): string {
-  return `its snapshot from ${formatZonedDateTime(snapshotAtMs)}`;
+export function formatGuestRollbackTarget({ snapshot, snapshotAtMs }: GuestRollback): string {
+  return `its ${getCopyKind(snapshot)} from ${formatZonedDateTime(snapshotAtMs)}`;
 }
 
 export function createRollbackFinding(subject: string, headline: string, evidence: string, advice: RichText): Finding {

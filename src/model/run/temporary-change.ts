@@ -5,6 +5,7 @@
 import { getThinSnapshotVolume } from '../storage/thin-pool.ts';
 import { listChainImageCreations, type ChainImage } from '../guests/volume-chain.ts';
 import { type GuestIdentity, getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
+import { formatRestoreCompletion, type UnfinishedRestore } from '../guests/guest-restore.ts';
 import { lrmDropInPath, lrmUnit } from '../cluster/ha-lrm.ts';
 import type { KernelTrialBoot } from '../cluster/node.ts';
 import type { MachineStep } from '../plan/step.ts';
@@ -112,6 +113,10 @@ export type TemporaryChange =
       readonly missingDisks?: readonly string[];
       /** The disks on volume chains that it has removed, which only the administrator recreates. */
       readonly missingImages?: readonly ChainImage[];
+      /** Set if `rollbackTo` is a backup. The guest's configuration may lack its disks until that restore has ended. */
+      readonly restore?: UnfinishedRestore;
+      /** True once a restore has ended with the backup's state. */
+      readonly isRestored?: true;
     })
   /** The guest was left on its rebooting node, as its policy allows. The guest must be running again after the reboot. */
   | GuestChangeBase<'guest-left'>
@@ -308,6 +313,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
         : `${title} was asked to shut down on ${home}, and may still do so${on === home ? '' : ` on ${on}`}`;
     },
     byHand: ({ on, ...change }) => {
+      if (change.restore !== undefined)
+        return formatRestoreCompletion({ ...change, kind: change.guest, node: change.home }, change.restore);
       if (change.rollbackTo !== undefined) return formatRollbackCompletion(change, change.rollbackTo);
       return rich`${change.askedAtMs === undefined ? '' : 'if you find it stopped and need it, '}${formatStartCommand({ ...change, home: on ?? change.home })}`;
     },

@@ -1,4 +1,5 @@
 /** Lists what runs have changed on each machine, who is responsible, and which of it was taken back. */
+import { getCopyKind } from '../../model/records/rollback-snapshots.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -13,7 +14,7 @@ export interface MachineUpdate extends Omit<GuestPatch, 'packages'>, RunAudit {
   readonly installed: readonly PackageChange[];
   /** The packages that this run has installed, and that it or a later one has taken back. */
   readonly rolledBack: readonly PackageChange[];
-  /** The snapshot, kernel or package version to which `proxroll rollback` was to return the machine. */
+  /** The snapshot, backup, kernel or package version to which `proxroll rollback` was to return the machine. */
   readonly rollbackTarget?: string;
 }
 
@@ -48,7 +49,10 @@ function toRecordedUpdate({ packages, ...patch }: GuestPatch, state: RunState): 
     installed: [],
     rolledBack: [],
   };
-  const rollbackTarget = rollback === undefined ? guestRollback && `snapshot ${guestRollback.snapshot}` : formatRollbackTarget(rollback);
+  const rollbackTarget =
+    rollback === undefined
+      ? guestRollback && `${getCopyKind(guestRollback.snapshot)} ${guestRollback.snapshot}`
+      : formatRollbackTarget(rollback);
   if (rollbackTarget === undefined)
     return { update: patch.result === 'rolled-back' ? { ...update, rolledBack: packages } : { ...update, installed: packages } };
   const isDone = patch.result === (rollback === undefined ? 'taken-back' : 'verified');

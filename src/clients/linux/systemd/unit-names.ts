@@ -52,6 +52,10 @@ export function backupUnitName(vmid: number, run: string): string {
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-backup`;
 }
 
+export function restoreUnitName(vmid: number, run: string): string {
+  return `${unitNameBuilder(`guest-${vmid}`)(run)}-restore`;
+}
+
 /**
  * Returns the name of the transient systemd unit that runs one hook command.
  *

@@ -19,6 +19,9 @@ import { listUnpassedTurns } from '../../../model/records/machine-record.ts';
 import type { Cause } from '../../../model/run/cause.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
+import { assessRestore } from '../restore/assess-restore.ts';
+import { findGuest } from '../storage/read-pools.ts';
 import type { Shell } from '../../../ports/shell.ts';
 import { buildNodeConnectionTarget, type HostShell } from '../../../clients/core/command.ts';
 
@@ -29,8 +32,7 @@ export async function describeKeptGuestBackup(step: MachineStep, context: RunCon
 }
 
 /**
- * Describes the current turn's backup and the one from before the guest's first open failure, as far as their storage still lists them. The
- * restore goes to a new VMID: one over the guest would first destroy all of its volumes, including those that the backup lacks.
+ * Describes the current turn's backup and the one from before the guest's first open failure, as far as their storage still lists them.
  */
 async function describeRestores(
   { node: title, guest: ref }: MachineStep,
@@ -57,13 +59,36 @@ async function describeRestores(
     });
   for (const copy of (current?.name === held?.name ? [held] : [current, held]).flatMap((one) => one ?? [])) {
     const subject = copy.run === context.state().run ? 'its backup' : `its backup from before run ${copy.run}`;
-    notes.push(...(await describeRestore(copy, subject, ref, context.getClusterState(), context.runtime.ports.shell)));
+    notes.push(...(await describeRestore(copy, subject, ref, context)));
   }
   return notes;
 }
 
-/** @param subject - What the notes call the backup. */
-export async function describeRestore(
+/** The command also explains an obstacle that the owner can remove, so only a guest that it can never restore gets the other way. */
+async function describeRestore(
+  copy: GuestCopy,
+  subject: string,
+  ref: Pick<GuestFacts, 'kind' | 'vmid'>,
+  context: RunContext,
+): Promise<readonly Cause[]> {
+  const [cluster, { runtime }, { name }] = [context.getClusterState(), context, copy];
+  const guest = findGuest(cluster, ref.vmid);
+  if (name === undefined || copy.backup === undefined) return [];
+  const assessment = guest && (await assessRestore(guest, name, cluster, runtime));
+  if (assessment === undefined || assessment.kind === 'unknown' || (assessment.kind === 'refused' && assessment.remedy === undefined))
+    return describeRestoreAsNewGuest(copy, subject, ref, cluster, runtime.ports.shell);
+  const since = assessment.kind === 'possible' ? ` ${formatZonedDateTime(assessment.atMs)}` : '';
+  const command = formatGuestRollbackCommand({ guest: `${ref.vmid}`, snapshot: name });
+  const advice = rich`to restore it and discard everything written since${since}: ${command}`;
+  return [{ code: 'copy.kept', copy: name, headline: `${subject} was kept`, advice }];
+}
+
+/**
+ * Proxmox VE's own restore over the guest would first destroy its volumes, including those that the backup lacks.
+ *
+ * @param subject - What the notes call the backup.
+ */
+export async function describeRestoreAsNewGuest(
   { name: volume, backup }: GuestCopy,
   subject: string,
   ref: Pick<GuestFacts, 'kind' | 'vmid'>,

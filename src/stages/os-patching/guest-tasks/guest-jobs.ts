@@ -15,7 +15,9 @@ import { refreshMachineConnectionTarget, getShellOnNodeHostingGuest, defineMachi
 import type { MachineDependency } from '../../../gates/disruption/disruption.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { NamedGuest } from '../../pve/guest-decisions/situation.ts';
-import { readGuestUptimeS } from '../../pve/migration/observe.ts';
+import { hasStartedSince } from '../../pve/guest-decisions/open-shutdown.ts';
+import { evaluate, readGuestUptimeS } from '../../pve/migration/observe.ts';
+import { beginRound, createSession } from '../../pve/migration/session.ts';
 import { retryAfterLockRefusal } from './guest-lock.ts';
 
 type GuestRef = Omit<GuestExecRoute, 'node'>;
@@ -65,6 +67,15 @@ export function defineGuestJobStep(
 export function getStepStartMs({ id }: MachineStep, context: RunContext): number {
   const state = context.state().steps.get(id);
   return state?.status === 'in-flight' ? state.startedAtMs : context.state().lastAtMs;
+}
+
+/**
+ * Returns whether the guest has been started since this step began. This can happen if the guest's node loses power and then starts the
+ * guest automatically at boot.
+ */
+export function hasStartedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
+  const [guest, sinceMs] = [locateStepGuest(step, context), getStepStartMs(step, context)];
+  return evaluate((situation) => hasStartedSince(guest, sinceMs, situation), beginRound(createSession(context)));
 }
 
 export function locateStepGuest(step: MachineStep, context: RunContext): NamedGuest {

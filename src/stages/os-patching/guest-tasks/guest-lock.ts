@@ -14,6 +14,7 @@ import { waitUntil, type PollResult } from '../../../engine/waiting/wait.ts';
 import type { MachineStep, StepId } from '../../../model/plan/step.ts';
 import type { SystemdJobState } from '../../debian/systemd-job.ts';
 import { guestSnapshotStateQuery, isProxrollSnapshot } from '../clients/guest-snapshots.ts';
+import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
 import { waitForSyncsBeforeStep } from '../../pve/migration/running-syncs.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 
@@ -30,7 +31,7 @@ declare module '../../../engine/context/per-run-state.ts' {
   }
 }
 
-/** An `own` lock is from a snapshot operation of proxroll, and is repaired instead of waited for. */
+/** An `own` lock is from a snapshot operation or restore of proxroll, and is repaired instead of waited for. */
 type GuestLock = { readonly kind: 'none' | 'own' | 'unknown' } | { readonly kind: 'foreign'; readonly name: string };
 
 async function readGuestLock({ node, guest }: MachineStep, context: RunContext): Promise<GuestLock> {
@@ -49,7 +50,9 @@ async function readLockOnNode(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'node'>,
   if (!state.known) return { kind: 'unknown' };
   const { lock, unfinished } = state.value;
   if (lock === undefined) return { kind: 'none' };
-  const isOwn = lock === 'rollback' || (lock.startsWith('snapshot') && unfinished.some(({ name }) => isProxrollSnapshot(name)));
+  const isOwnRestore = lock === 'create' && findUnfinishedRollback(context.state(), guest.vmid) !== undefined;
+  const isOwn =
+    isOwnRestore || lock === 'rollback' || (lock.startsWith('snapshot') && unfinished.some(({ name }) => isProxrollSnapshot(name)));
   return isOwn ? { kind: 'own' } : { kind: 'foreign', name: lock };
 }
 

@@ -5,6 +5,7 @@ import type { Runtime, StagePlan } from '../../../engine/context/runtime.ts';
 import type { OsPatchingHandlers } from '../steps/index.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { isSameGuest, getGuestFingerprint } from '../../../model/records/guest-fingerprint.ts';
+import { formatGuestRollbackCommand, toGuestRollbackRequest } from '../../../model/run/guest-rollback.ts';
 import { cmd } from '../../../model/text/rich-text.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { createMachineStep } from '../../../engine/context/step-handler.ts';
@@ -19,7 +20,10 @@ import { formatSuspectSet } from '../../../model/rejected-versions/rejection-tex
 import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { planRequestedSave } from './requested-save.ts';
-import { getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
+import { describeRestoreWork } from './requested-restore.ts';
+import { assessRestore } from '../restore/assess-restore.ts';
+import { getCopyKind, isBackupName } from '../../../model/records/rollback-snapshots.ts';
+import { estimateBackupS, getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
 import { describeRollbackSave, describeSaveDuration } from '../../../model/plan/rollback-save.ts';
 
 export async function planRequestedRollback(
@@ -32,6 +36,12 @@ export async function planRequestedRollback(
   const guest = valueOrDefault(cluster.guests, []).find((one) => isSameGuest(getGuestFingerprint(one), rollback.guest));
   if (guest === undefined)
     return { machines: [], skippedMachines: [{ subject: title, why: 'the guest can no longer be found', remedy: cmd`proxroll guests` }] };
+  const restore = isBackupName(snapshot) ? await assessRestore(guest, snapshot, cluster, runtime) : undefined;
+  if (restore !== undefined && restore.kind !== 'possible') {
+    const remedy = formatGuestRollbackCommand(toGuestRollbackRequest(rollback));
+    return { machines: [], skippedMachines: [{ subject: title, why: restore.why, remedy }] };
+  }
+  const restoreS = restore && estimateBackupS(restore.dataBytes);
   const save = await planRequestedSave(rollback, guest, cluster, runtime);
   const buildStep = (name: keyof OsPatchingHandlers, why: string): MachineStep => ({
     ...createMachineStep(stage, title, name, handlers[name], why),
@@ -39,6 +49,7 @@ export async function planRequestedRollback(
     ...omitUndefined({ guestUid: getGuestUid(guest) }),
     plannedGuest: toSelectableGuest(guest),
     ...(name === 'save-state' ? { save } : {}),
+    ...(name === 'roll-back' ? omitUndefined({ usuallyS: restoreS }) : {}),
     ...(name === 'save-state' && save.kind === 'backup' ? omitUndefined({ usuallyS: save.usuallyS }) : {}),
   });
   const steps = [
@@ -47,11 +58,12 @@ export async function planRequestedRollback(
   ];
   const isStopped = valueOrDefault(guest.status, undefined)?.kind === 'stopped';
   const plannedWork = [
-    `goes back to snapshot ${snapshot}, from before ${runs.length === 1 ? 'its last update' : `its last ${runs.length} runs`}`,
+    `goes back to ${getCopyKind(snapshot)} ${snapshot}, from before ${runs.length === 1 ? 'its last update' : `its last ${runs.length} runs`}`,
     ...updates.map(({ name, from, to }) =>
       name === updateCommandName ? 'takes back what its update command has done' : `${name} from ${to} back to ${from}`,
     ),
     `discards all changes to its disks and settings since ${formatZonedDateTime(snapshotAtMs)} (${formatDuration(Math.max(0, cluster.takenAtMs - snapshotAtMs))} ago)`,
+    ...(restore === undefined ? [] : describeRestoreWork(restore, guest)),
     describeRollbackSave(save),
     ...describeSaveDuration(save, getRequestedSaveLimitMs(runtime.config)),
     isStopped ? 'is stopped now, and will be started and verified' : 'is shut down, started again and verified',

@@ -8,15 +8,27 @@ import { declinedSave, type RollbackSave } from '../../../model/plan/rollback-sa
 import type { Finding } from '../../../model/run/finding.ts';
 import { adviseOnFailedSave, createRollbackFinding, type GuestRollback } from '../../../model/run/guest-rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
+import { isInBackup } from '../../../gates/backups/backup-before-update.ts';
+import { mapQueryResult } from '../../../model/query-result.ts';
+import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
+import { assessRestore } from '../restore/assess-restore.ts';
 import { planRollbackSave } from '../saved-state/plan-save.ts';
 
 export async function planRequestedSave(
-  { skipsSave }: GuestRollback,
+  { skipsSave, snapshot }: GuestRollback,
   guest: GuestFacts,
   cluster: ClusterState,
   runtime: Runtime,
 ): Promise<RollbackSave> {
-  return skipsSave ? declinedSave : planRollbackSave(guest, getGuestSettings(runtime.config, guest), cluster, runtime);
+  if (skipsSave) return declinedSave;
+  const settings = getGuestSettings(runtime.config, guest);
+  if (!isBackupName(snapshot)) return planRollbackSave(guest, settings, cluster, runtime);
+  // A volume that the restore leaves alone is not missing from the save.
+  const restore = await assessRestore(guest, snapshot, cluster, runtime);
+  const untouched =
+    restore.kind === 'possible' ? restore.untouched.filter((one) => !isInBackup(guest.kind, one)).map(({ key }) => key) : [];
+  const config = mapQueryResult(guest.config, (all) => ({ ...all, volumes: all.volumes.filter(({ key }) => !untouched.includes(key)) }));
+  return planRollbackSave({ ...guest, config }, settings, cluster, runtime, 'a restore would destroy a second snapshot');
 }
 
 /** Refuses a save that cannot end in time, so that the person chooses between more time and none before the guest stops. */

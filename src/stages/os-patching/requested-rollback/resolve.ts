@@ -13,7 +13,7 @@ import type { Finding } from '../../../model/run/finding.ts';
 import { findMachineRecord, listUnpassedTurns, type MachineRecord } from '../../../model/records/machine-record.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { listRollbackSnapshots, type RollbackSnapshot } from '../../../model/records/rollback-snapshots.ts';
+import { listRollbackCopies, type RollbackSnapshot } from '../../../model/records/rollback-snapshots.ts';
 import { readPastTurns } from '../rollback/past-turns.ts';
 import { chooseRollbackSnapshot } from '../../../gates/rollback/requested-guest-rollback.ts';
 import { getGuestFingerprint } from '../../../model/records/guest-fingerprint.ts';
@@ -24,12 +24,11 @@ import { cmd, rich, type RichText, joinText } from '../../../model/text/rich-tex
 import { getNodeHoldSkipReason } from '../machine/node-hold.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { listHeldCopies } from '../../../model/copies/held-copies.ts';
-import { type Cause, formatCause, formatCauseWithoutAdvice } from '../../../model/run/cause.ts';
-import { describeRestore } from '../backup/restore-advice.ts';
+import { readBackupOfLastTurn, resolveRestore } from './requested-restore.ts';
 import { type GuestWithStorages, assessRollbackOnStorages } from '../storage/storage-readiness.ts';
 import { listNewerSnapshotRemovals } from '../rollback/manual-rollback.ts';
 import { readZfsSnapshotsWithHolds } from '../storage/zfs-volumes.ts';
-import { type GuestCopy, isSavedState } from '../../../model/records/guest-copy.ts';
+import { describeCopy, type GuestCopy, isSavedState } from '../../../model/records/guest-copy.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { findSaveObstacle } from './requested-save.ts';
 
@@ -47,7 +46,10 @@ export async function resolveGuestRollback(
   // A guest that has taken over a VMID does not inherit the record.
   const record = findMachineRecord(await readMachineRecords(store, cluster), title);
   const existing = valueOrDefault(guest.config, undefined)?.snapshots ?? [];
-  const snapshots = listRollbackSnapshots(record).filter(({ name }) => existing.includes(name));
+  const recorded = listRollbackCopies(record).filter(({ name, backup }) => backup !== undefined || existing.includes(name));
+  const lastBackup = await readBackupOfLastTurn(store, record);
+  const isUnrecorded = lastBackup !== undefined && record?.copies?.some(({ name }) => name === lastBackup.name) !== true;
+  const snapshots = isUnrecorded ? [...recorded, lastBackup] : recorded;
   const turns = await readPastTurns(
     store,
     guest.vmid,
@@ -56,6 +58,9 @@ export async function resolveGuestRollback(
   );
   const held = record === undefined ? [] : listHeldCopies({ ...record, unverified: listUnpassedTurns(record), recheck: undefined });
   const choice = chooseRollbackSnapshot(snapshots, turns, named, held, record);
+  // The last turn may have relied on the backup of the one before it.
+  if (choice.kind === 'only-older' && choice.others.some(({ name }) => name === lastBackup?.name))
+    return resolveGuestRollback(runtime, cluster, guest, omitUndefined({ snapshot: lastBackup?.name, skipsSave }));
   if (choice.kind !== 'chosen') {
     const advice = offerOtherSnapshots(guest, choice.others, held);
     if (choice.kind === 'ambiguous')
@@ -68,7 +73,7 @@ export async function resolveGuestRollback(
         advice,
       );
     if (choice.kind !== 'none') return createRollbackFinding(title, `the last update of ${title} has already been taken back`, '', advice);
-    if (named === undefined) return explainMissingSnapshot(guest, record, cluster, runtime);
+    if (named === undefined) return explainMissingCopy(guest, record);
     return createRollbackFinding(title, `${title} has no snapshot ${named} from before an update that is still installed`, '', advice);
   }
   const { copy, runs, updates, suspects } = choice;
@@ -84,11 +89,11 @@ export async function resolveGuestRollback(
     suspects,
     ...omitUndefined({ skipsSave }),
   };
-  return (
-    (await findStorageObstacle(rollback, { guest, storages: listGuestStorages(guest, cluster, runtime.ports.shell) })) ??
-    (await findSaveObstacle(rollback, guest, cluster, runtime)) ??
-    rollback
-  );
+  const checked =
+    copy.backup === undefined
+      ? ((await findStorageObstacle(rollback, { guest, storages: listGuestStorages(guest, cluster, runtime.ports.shell) })) ?? rollback)
+      : await resolveRestore(rollback, copy, guest, cluster, runtime);
+  return 'check' in checked ? checked : ((await findSaveObstacle(checked, guest, cluster, runtime)) ?? checked);
 }
 
 function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }: Runtime): SkipReason | undefined {
@@ -96,6 +101,8 @@ function findGuestObstacle(guest: GuestFacts, cluster: ClusterState, { config }:
   if (reservation !== undefined) return toReservedSkip(reservation);
   for (const fact of [guest.config, guest.status])
     if (!fact.known) return { why: `its state on ${guest.node} is unknown: ${fact.why}`, remedy: cmd`proxroll check` };
+  if (guest.lock === 'create')
+    return { why: 'a restore is running or has not finished', remedy: rich`if proxroll has begun it, see: ${cmd`proxroll changes`}` };
   if (guest.lock === 'rollback')
     return {
       why: 'an earlier rollback has not finished',
@@ -116,30 +123,15 @@ function offerOtherSnapshots({ vmid }: GuestFacts, others: readonly RollbackSnap
   return joinText(others.map(offer).reverse(), '; ');
 }
 
-/** A backup is never restored automatically, so the refusal has the commands. */
-async function explainMissingSnapshot(
-  guest: GuestFacts,
-  record: MachineRecord | undefined,
-  cluster: ClusterState,
-  { ports }: Runtime,
-): Promise<Finding> {
+function explainMissingCopy(guest: GuestFacts, record: MachineRecord | undefined): Finding {
   const title = formatGuestTitle(guest);
-  const held = record === undefined ? [] : listHeldCopies(record);
-  const backups = (record?.copies ?? []).filter((copy) => copy.backup !== undefined && !isSavedState(copy)).reverse();
-  const notes: Cause[] = [];
-  for (const copy of backups.filter((one, index) => index === 0 || held.includes(one)))
-    notes.push(...(await describeRestore(copy, `its backup from before run ${copy.run}`, guest, cluster, ports.shell)));
-  if (notes.some(({ code }) => code === 'copy.kept'))
-    return createRollbackFinding(
-      title,
-      `${title} has only a backup, which proxroll does not restore itself`,
-      '',
-      joinText(notes.map(formatCause), '; '),
-    );
+  const lost = record?.copies?.filter((copy) => copy.isMissing === true && !isSavedState(copy)).at(-1);
   return createRollbackFinding(
     title,
-    record?.lastTurn === undefined ? `proxroll has not updated ${title}` : `proxroll has no snapshot of ${title} from before an update`,
-    notes.map(formatCauseWithoutAdvice).join('; '),
+    record?.lastTurn === undefined
+      ? `proxroll has not updated ${title}`
+      : `proxroll has no snapshot or backup of ${title} from before an update`,
+    lost === undefined ? '' : `${describeCopy(lost)} is gone or corrupt, and a newer one may hold the damage`,
     'use one of your own snapshots or backups in Proxmox VE',
   );
 }

@@ -44,6 +44,7 @@ import { maxRollbackRequestAgeMs } from '../../../gates/rollback/requested-guest
 import { maxAutomaticSaveMs } from '../../../gates/rollback/save-before-rollback.ts';
 import { findProtectedDataServer } from './own-entry.ts';
 import { formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
+import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
 
 /**
@@ -224,7 +225,8 @@ export function describeKeptGuestSnapshot(step: MachineStep, context: RunContext
 }
 
 function findKeptSnapshot(step: MachineStep, context: RunContext): string | undefined {
-  return getRollbackSnapshotName(step, context) ?? findSnapshotOfEarlierRun(step, context);
+  const name = getRollbackSnapshotName(step, context) ?? findSnapshotOfEarlierRun(step, context);
+  return name === undefined || isBackupName(name) ? undefined : name;
 }
 
 /** Like `describeKeptGuestSnapshot`, with what the guest's storages need for a rollback. */

@@ -9,6 +9,10 @@ import { findSilentFileServer } from '../health/file-servers.ts';
 import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
+import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
+import { assessRestore, type PossibleRestore } from '../restore/assess-restore.ts';
+import { findGuest, readCurrentCluster } from '../storage/read-pools.ts';
+import { formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
 import { rich } from '../../../model/text/rich-text.ts';
 
 /** A guest that is shut down later than this before its snapshot becomes too old would probably be stopped for nothing. */
@@ -43,9 +47,29 @@ async function assertRollbackPossible(step: MachineStep, context: RunContext): P
 /** @throws PauseError, or a transient error while a storage cannot be read. */
 export async function assertStoragesCanRollBack(step: MachineStep, context: RunContext): Promise<void> {
   const snapshot = getRollbackSnapshotName(step, context) ?? '';
+  if (isBackupName(snapshot)) return void (await assertRestorePossible(step, context));
   const verdict = await assessRollbackOnStorages(await readGuestWithStorages(step.guest?.vmid, context), snapshot);
   if (verdict.kind === 'possible') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
   const advice = verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then roll it back manually` : undefined;
   throw createRollbackRefusal(step, verdict.why, context, advice);
+}
+
+/** @throws PauseError, or a transient error while the backup or a storage cannot be read. */
+export async function assertRestorePossible(step: MachineStep, context: RunContext): Promise<PossibleRestore> {
+  const cluster = await readCurrentCluster(context);
+  const guest = findGuest(cluster, step.guest?.vmid);
+  if (guest === undefined) throw new UnreadableStateError(`${step.node} is not in the list of guests`);
+  const archive = getRollbackSnapshotName(step, context) ?? '';
+  const assessment = await assessRestore(guest, archive, cluster, context.runtime);
+  if (assessment.kind === 'possible') return assessment;
+  if (assessment.kind === 'unknown') throw new UnreadableStateError(assessment.why);
+  const { why, remedy } = assessment;
+  const retry = formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot: archive });
+  throw createRollbackRefusal(
+    step,
+    why,
+    context,
+    remedy === undefined ? rich`to see another way back: ${retry}` : rich`${remedy}; then: ${retry}`,
+  );
 }

@@ -17,7 +17,7 @@ import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
 import { saveGuestLogs } from './save-logs.ts';
 import type { MachineFailure, MachineUndoPlan } from '../../../engine/context/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
-import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, getStepStartMs } from '../guest-tasks/guest-jobs.ts';
+import { defineGuestJobStep, locateStepGuest, readDependenciesOfRunningGuest, hasStartedDuringStep } from '../guest-tasks/guest-jobs.ts';
 import { decideGuestRollback, assertRollbackAllowed, describeDiscardedWrites } from './rollback-facts.ts';
 import { getRollbackSnapshotName, isGuestUnderHa } from '../snapshots/snapshot-steps.ts';
 import {
@@ -28,11 +28,8 @@ import {
   recoverUnfinishedRollback,
 } from '../snapshot-repair/snapshot-repair.ts';
 import { findUnfinishedRollback } from '../../pve/guest-decisions/guest-state.ts';
-import { evaluate } from '../../pve/migration/observe.ts';
 import { requestPowerGoal, verifyPowerGoal } from '../../pve/migration/round.ts';
 import { defineMachineStep } from '../machine/define-step.ts';
-import { hasStartedSince } from '../../pve/guest-decisions/open-shutdown.ts';
-import { beginRound, createSession } from '../../pve/migration/session.ts';
 import { assertGuestOutsideHa } from './ha-steps.ts';
 import { listObservedDamage } from './rollback-result.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
@@ -41,6 +38,7 @@ import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { retryAfterLockRefusal } from '../guest-tasks/guest-lock.ts';
 import { packageUpgradeStepNames } from '../../../model/packages/package-manager.ts';
 import type { MachineStepName } from '../../../model/plan/machine-steps.ts';
+import { withRestore } from './restore-step.ts';
 import { assertSavedStateCurrent } from './save-step.ts';
 
 /** An upgrade or `update` command that fails with one of these codes has not changed anything in the guest. */
@@ -137,16 +135,7 @@ export const shutDownForRollbackHandler = defineMachineStep(
   },
 );
 
-/**
- * Returns whether the guest has been started since this step began. This can happen if the guest's node loses power and then starts the
- * guest automatically at boot.
- */
-function hasStartedDuringStep(step: MachineStep, context: RunContext): Promise<boolean> {
-  const [guest, sinceMs] = [locateStepGuest(step, context), getStepStartMs(step, context)];
-  return evaluate((situation) => hasStartedSince(guest, sinceMs, situation), beginRound(createSession(context)));
-}
-
-export const rollBackGuestHandler = defineGuestJobStep(
+const rollBackToSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'the rollback to finish' },
   {
     run: async (step, tool, context) => {
@@ -195,6 +184,8 @@ export const rollBackGuestHandler = defineGuestJobStep(
     }),
   },
 );
+
+export const rollBackGuestHandler = withRestore(rollBackToSnapshotHandler);
 
 export const startAfterRollbackHandler = defineMachineStep(
   { ...stepTraits, awaited: 'the guest to start' },

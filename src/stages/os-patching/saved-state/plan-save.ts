@@ -35,14 +35,16 @@ export async function predictRollbackSave(
   return obstacle === undefined ? { kind: 'snapshot' } : predictSaveByBackup(guest, settings, cluster, obstacle);
 }
 
+/** @param snapshotObstacle - Set if the caller knows that a second snapshot would not survive the rollback. */
 export async function planRollbackSave(
   guest: GuestFacts,
   settings: Settings,
   cluster: ClusterState,
   { ports, config }: PlanRuntime,
+  snapshotObstacle?: string,
 ): Promise<RollbackSave> {
   const storages = listGuestStorages(guest, cluster, ports.shell);
-  const obstacle = (await findLinearStorage(storages)) ?? (await assessSecondSnapshotOnStorages(storages));
+  const obstacle = snapshotObstacle ?? (await findLinearStorage(storages)) ?? (await assessSecondSnapshotOnStorages(storages));
   if (obstacle === undefined) return { kind: 'snapshot' };
   const save = predictSaveByBackup(guest, settings, cluster, obstacle);
   if (save.kind !== 'backup') return save;

@@ -30,12 +30,20 @@ export interface GuestStorage {
 }
 
 export function listGuestStorages({ node, config }: GuestFacts, cluster: ClusterState, shell: Shell): readonly GuestStorage[] {
+  return listVolumeStorages(node, (config.known ? config.value.volumes : []).filter(isVolumeInSnapshots), cluster, shell);
+}
+
+export function listVolumeStorages(
+  node: string,
+  volumes: readonly GuestVolume[],
+  cluster: ClusterState,
+  shell: Shell,
+): readonly GuestStorage[] {
   const { nodes, ownNode, storages } = cluster;
   const hostShell = { shell, host: buildNodeConnectionTarget(nodes.find(({ name }) => name === node) ?? { name: node }, ownNode) };
   let storageConfig: Promise<QueryResult<ClusterConfig>> | undefined;
   const readConfig = (): Promise<QueryResult<ClusterConfig>> =>
     (storageConfig ??= tryQuery({ shell, host: { name: ownNode, own: true } }, clusterConfigQuery));
-  const volumes = (config.known ? config.value.volumes : []).filter(isVolumeInSnapshots);
   return [...new Set(volumes.flatMap(({ storage }) => storage ?? []))].map((storage) => ({
     node,
     storage,

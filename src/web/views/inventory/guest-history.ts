@@ -59,7 +59,12 @@ function renderPatch(patch: GuestPatch, title: string, hasFullView: boolean): Sa
     <td>${renderBadge(resultTones[result], guestPatchLabels[result])}</td></tr>`;
 }
 
-function renderRollback({ vmid, title }: InventoryRow, { snapshotAtMs }: GuestHistory, data: WebUiViewData, account: WebUiUser): SafeHtml {
+function renderRollback(
+  { vmid, title }: InventoryRow,
+  { snapshotAtMs, isBackup }: GuestHistory,
+  data: WebUiViewData,
+  account: WebUiUser,
+): SafeHtml {
   const target = String(vmid);
   if (snapshotAtMs === undefined)
     return markup`<p class="soft">It has no snapshot of proxroll to roll back to. For other ways back: <code>proxroll rollback ${target}</code></p>`;
@@ -78,7 +83,7 @@ function renderRollback({ vmid, title }: InventoryRow, { snapshotAtMs }: GuestHi
   };
   return markup`${
     preview === undefined
-      ? markup`<p class="soft">It can return to its snapshot from ${formatDateTime(snapshotAtMs)}.</p>`
+      ? markup`<p class="soft">It can return to its ${isBackup ? 'backup' : 'snapshot'} from ${formatDateTime(snapshotAtMs)}.</p>`
       : markup`<div class="note warn"><b>Plan of the rollback</b><ul>${preview.lines.map((line) => markup`<li>${line}</li>`)}</ul></div>`
   }${request === undefined ? emptyHtml : renderRequest(data)}${renderButtons(viewer, preview && createRollbackButton(title, target, preview), planButton)}`;
 }

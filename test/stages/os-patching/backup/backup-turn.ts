@@ -1,6 +1,6 @@
 /** Sets up the backup of one guest on a simulated cluster, and the journals of earlier runs. */
 import assert from 'node:assert/strict';
-import type { SimBackup } from '../../../../sim/cluster/backups.ts';
+import { captureBackupContent, type SimBackup } from '../../../../sim/cluster/backups.ts';
 import { getJournalPath, Journal } from '../../../../src/engine/journal/journal.ts';
 import type { RunContext } from '../../../../src/engine/context/run-context.ts';
 import { createMachineStep, type StepProbeResult } from '../../../../src/engine/context/step-handler.ts';
@@ -106,6 +106,7 @@ config: { guests: { patch: { 120: { name: media, backup: nas } } }, ${configYaml
   addBackup(ageMs: number, run?: string, fields: Partial<SimBackup> = {}): string {
     const { world, clock } = this.harness;
     const backup: SimBackup = {
+      content: captureBackupContent(world.guest(120)),
       ...{ vmid: 120, kind: 'lxc', storage: 'nas', node: 'pve2', atMs: clock.now() - ageMs, bytes: 1024, compression: 'zst' },
       ...{ notes: run && `before the updates of proxroll run ${run}`, isProtected: false, owner: 'user', ...fields },
     };

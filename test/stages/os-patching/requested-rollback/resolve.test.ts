@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { captureBackupContent } from '../../../../sim/cluster/backups.ts';
 import { test } from 'node:test';
 import { poolFaults } from '../../../../sim/faults/pool.ts';
 import { withReservations } from '../../../../src/engine/start-and-resume/other-runs.ts';
 import type { GuestFacts } from '../../../../src/model/guests/guest.ts';
 import { unknownValue } from '../../../../src/model/query-result.ts';
 import type { GuestCopy } from '../../../../src/model/records/guest-copy.ts';
+import type { MachineRecord } from '../../../../src/model/records/machine-record.ts';
 import type { GuestRollback } from '../../../../src/model/run/guest-rollback.ts';
 import { resolveGuestRollback } from '../../../../src/stages/os-patching/requested-rollback/resolve.ts';
 import { buildUnverifiedTurn } from '../../../model/records/turn-fixtures.ts';
@@ -101,7 +103,7 @@ const refusals: readonly (readonly [string, UpdatedGuestOptions, named: string |
     'no update has a snapshot',
     { nights: ['no snapshot'] },
     undefined,
-    'proxroll has no snapshot of ct 120 (shop) from before an update',
+    'proxroll has no snapshot or backup of ct 120 (shop) from before an update',
     ownCopies,
   ],
   ['the guest has no record', { record: 'none' }, undefined, 'proxroll has not updated ct 120 (shop)', ownCopies],
@@ -195,44 +197,53 @@ for (const [title, options, prepare, why, remedy] of storageObstacles)
 
 const getVolume = (night: number): string => `usb:backup/vzdump-lxc-120-2026_02_0${night}-04_00_00.tar.zst`;
 
-/** The record has a backup of nights 1 to 3, of which the first is from before an open problem, and newer copies that are no way back. */
-async function refuseWithBackups(existing: readonly number[]): ReturnType<typeof refuse> {
+/** Each of three nights has a backup. A newer saved state and a deleted snapshot are no way back. */
+async function createBackedUpGuest(existing: readonly number[], record: Partial<MachineRecord> = {}, isMissing?: true): Promise<GuestTurn> {
   const buildCopy = (night: number): GuestCopy => ({
     ...{ run: getRun(night), atMs: getNightMs(night), name: getVolume(night), state: 'kept' },
     backup: { storage: 'usb', node: 'pve2', leftOut: [] },
+    ...(isMissing ? { isMissing } : {}),
   });
   const copies: readonly GuestCopy[] = [
     ...[1, 2, 3].map(buildCopy),
     { ...buildCopy(4), retention: { reason: 'saved-state', untilMs: getNightMs(9) } },
     { run: getRun(5), atMs: getNightMs(5), name: 'proxroll-deleted', state: 'kept' },
   ];
-  const turn = await createUpdatedGuest({ nights: ['no snapshot'], record: { copies, ...brokenSince('broken', getVolume(1)) } });
+  const turn = await createUpdatedGuest({ nights: ['no snapshot', 'no snapshot', 'no snapshot'], record: { copies, ...record } });
   for (const night of existing)
     turn.harness.world.backups.add({
       ...{ vmid: 120, kind: 'lxc', storage: 'usb', node: 'pve2', atMs: getNightMs(night), bytes: 1024, compression: 'zst' },
-      ...{ notes: undefined, isProtected: false, owner: 'user' },
+      ...{ notes: undefined, isProtected: false, owner: 'user', content: captureBackupContent(turn.guest) },
     });
-  return refuse(turn);
+  return turn;
 }
 
-test('prints the restore of the newest backup and of the one from before an open problem', async () => {
-  const [headline, evidence, advice] = await refuseWithBackups([1, 2, 3, 4]);
-  assert.deepEqual([headline, evidence], ['ct 120 (shop) has only a backup, which proxroll does not restore itself', '']);
-  assert.deepEqual(advice.match(/usb:backup\S+/g), [getVolume(3), getVolume(1)]);
-  assert.match(advice, /--storage thin; that backup holds nothing/);
+test('goes back to the newest backup, or to the named one', async () => {
+  const turn = await createBackedUpGuest([1, 2, 3, 4]);
+  assert.equal((await choose(turn)).snapshot, getVolume(3));
+  assert.deepEqual((await choose(turn, getVolume(2))).runs, [getRun(2), getRun(3)]);
 });
 
-test('prints the restore of the only backup that is left', async () => {
-  assert.deepEqual((await refuseWithBackups([1]))[2].match(/usb:backup\S+/g), [getVolume(1)]);
+test('lets the person choose between the backups if a problem is older than the newest', async () => {
+  const [headline, , advice] = await refuse(await createBackedUpGuest([1, 2, 3, 4], brokenSince('broken', getVolume(1))));
+  assert.match(headline, /has an open problem from before its last update/);
+  assert.deepEqual(advice.match(/usb:backup[^;\s]+/g), [getVolume(3), getVolume(2), getVolume(1)]);
 });
 
-test('says so if its backups are gone', async () => {
-  const [headline, evidence, advice] = await refuseWithBackups([]);
-  assert.deepEqual([headline, advice], ['proxroll has no snapshot of ct 120 (shop) from before an update', ownCopies]);
-  assert.match(
-    evidence,
-    /^its backup from before run 20260203-0400-0000 is no longer on storage usb.*; its backup from before run 20260201/,
-  );
+test('goes no further back if the newest backup is gone', async () => {
+  assert.deepEqual(await refuse(await createBackedUpGuest([1, 2])), [
+    'ct 120 (shop) cannot be restored under its own VMID',
+    'storage usb on pve2 does not have its backup',
+    ownCopies,
+  ]);
+});
+
+test('says so if a refresh has found its backups gone', async () => {
+  assert.deepEqual(await refuse(await createBackedUpGuest([], {}, true)), [
+    'proxroll has no snapshot or backup of ct 120 (shop) from before an update',
+    `backup ${getVolume(3)} is gone or corrupt, and a newer one may hold the damage`,
+    ownCopies,
+  ]);
 });
 
 test('goes back in the stage that has taken the snapshot', async () => {

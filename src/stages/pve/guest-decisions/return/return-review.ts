@@ -187,8 +187,11 @@ function warnOfExpiredShutdown(
 
 /** Only the result of the run's own job shows that a rollback has completed. A missing lock does not, because anybody can remove it. */
 function reviewRollback(guest: GuestFacts, change: ChangeOf<'guest-stopped'>, situation: Situation): AwayGuest | readonly GuestAction[] {
-  const giveUp = [giveUpOnRollback(guest, rich`fix the cause, then ${formatRevertCommand(change)}`)];
+  const advice = rich`fix the cause, then ${formatRevertCommand(change)}`;
+  const giveUp = [giveUpOnRollback(guest, advice, change.restore !== undefined)];
   if (!getNodeOrThrow(situation.observed.cluster().cluster, guest.node).online) return giveUp;
+  // Only its step ends a restore, because that takes more than the job.
+  if (change.restore !== undefined) return isUp(situation, guest) ? [closeChange(change, { detail: 'it is running' })] : giveUp;
   const { kind } = getJob(guest, situation);
   if (kind === 'working') return { guest, change, need: 'time-to-stop' };
   const { rollbackTo: _snapshot, missingDisks: _disks, missingImages: _images, ...rolledBack } = change;
@@ -206,8 +209,10 @@ function keepStoppedForServerInRollback(
 }
 
 /** Nothing releases the lock of a failed rollback, and the guest must not run on disks from different times. */
-function giveUpOnRollback({ vmid }: GuestFacts, advice: RichText): GuestAction {
-  const why = 'its rollback did not finish, so only some of its disks may have been rolled back';
+function giveUpOnRollback({ vmid }: GuestFacts, advice: RichText, isRestore = false): GuestAction {
+  const why = isRestore
+    ? 'its restore did not finish, so its configuration may lack its disks'
+    : 'its rollback did not finish, so only some of its disks may have been rolled back';
   return rememberGuest(vmid, { outcome: { kind: 'skipped', why, advice } });
 }
 

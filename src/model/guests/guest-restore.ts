@@ -1,0 +1,54 @@
+/** Describes the restore of a guest under its own VMID. `stages/os-patching/rollback/restore-step.ts` says how it works. */
+import { posixQuote } from '../text/posix-quote.ts';
+import { cmd, rich, type RichText } from '../text/rich-text.ts';
+import { getGuestCliTool, type GuestFacts } from './guest.ts';
+
+export type RestoredGuest = Pick<GuestFacts, 'kind' | 'vmid' | 'node'>;
+
+/** A volume that the backup holds. The restore makes a new one for the same key, on the same storage. */
+export interface ReplacedVolume {
+  readonly key: string;
+  readonly storage: string;
+  readonly volume: string;
+}
+
+/** What any later process needs to end a restore that has begun. */
+export interface UnfinishedRestore {
+  readonly unit: string;
+  readonly replaced: readonly ReplacedVolume[];
+  /** The storages on which the restore makes volumes. */
+  readonly storages: readonly string[];
+  /** The volumes that the VMID had on them before. Any other one is the restore's. */
+  readonly earlierVolumes: readonly string[];
+}
+
+export interface RestorePaths {
+  readonly config: string;
+  readonly firewall: string;
+  /** The complete configuration that the guest gets when the restore ends. */
+  readonly nextConfig: string;
+  /** The guest's firewall rules. The file is empty if it has none. */
+  readonly nextFirewall: string;
+}
+
+/** The two copies are in `priv`, because a configuration may hold a password. */
+export function getRestorePaths({ kind, vmid, node }: RestoredGuest): RestorePaths {
+  return {
+    config: `/etc/pve/nodes/${node}/${kind === 'qemu' ? 'qemu-server' : 'lxc'}/${vmid}.conf`,
+    firewall: `/etc/pve/firewall/${vmid}.fw`,
+    nextConfig: `/etc/pve/priv/proxroll-restore-${vmid}.conf`,
+    nextFirewall: `/etc/pve/priv/proxroll-restore-${vmid}.fw`,
+  };
+}
+
+/** Returns the commands with which an administrator ends a restore. They work at any point of it, and delete no volume. */
+export function formatRestoreCompletion(guest: RestoredGuest, { unit }: UnfinishedRestore): RichText {
+  const { config, firewall, nextConfig, nextFirewall } = getRestorePaths(guest);
+  const tool = getGuestCliTool(guest.kind);
+  const stop = cmd`systemctl stop ${posixQuote(unit)}`;
+  const moveFirewall = cmd`mv ${posixQuote(nextFirewall)} ${posixQuote(firewall)}`;
+  const moveConfig = cmd`mv ${posixQuote(nextConfig)} ${posixQuote(config)}`;
+  const start = cmd`${tool} start ${guest.vmid}`;
+  const rescan = cmd`${tool} rescan --vmid ${guest.vmid}`;
+  return rich`on ${guest.node}, where the first three may find nothing left to do: ${stop}; ${moveFirewall}; ${moveConfig}; ${start}; to see the volumes that are left over as its unused disks: ${rescan}`;
+}

@@ -1,0 +1,79 @@
+/** Finds the backups to which `proxroll rollback GUEST` can return, checks one, and says what its restore does. Nothing is changed. */
+import type { Runtime } from '../../../engine/context/runtime.ts';
+import { findCopyOfTurn } from '../../../engine/records/run-copies.ts';
+import { readRun } from '../../../engine/stored-runs/stored-runs.ts';
+import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
+import { createExcludedPathsRefusal } from '../../../gates/rollback/guest-restore.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
+import { findPlannedBackup } from '../../../model/plan/protection.ts';
+import type { MachineRecord } from '../../../model/records/machine-record.ts';
+import type { RollbackSnapshot } from '../../../model/records/rollback-snapshots.ts';
+import { formatCause } from '../../../model/run/cause.ts';
+import type { Finding } from '../../../model/run/finding.ts';
+import {
+  createRollbackFinding,
+  formatGuestRollbackCommand,
+  toGuestRollbackRequest,
+  type GuestRollback,
+} from '../../../model/run/guest-rollback.ts';
+import { formatList } from '../../../model/text/format.ts';
+import { joinText, rich } from '../../../model/text/rich-text.ts';
+import type { StateStore } from '../../../ports/store.ts';
+import { describeRestoreAsNewGuest } from '../backup/restore-advice.ts';
+import { assessRestore, type PossibleRestore } from '../restore/assess-restore.ts';
+
+/** That turn may have relied on the owner's backup, which the record forgets, or on that of an earlier turn. */
+export async function readBackupOfLastTurn(store: StateStore, record: MachineRecord | undefined): Promise<RollbackSnapshot | undefined> {
+  const last = record?.lastTurn && (await readRun(store, record.lastTurn.run));
+  // A rollback that has failed is tried again with the same backup.
+  const [updateRun] = (last?.readable === true ? last.state.guestRollback?.runs : undefined) ?? [];
+  const stored = updateRun === undefined ? last : await readRun(store, updateRun);
+  const copy = record !== undefined && stored?.readable === true ? findCopyOfTurn(record.title, stored.state) : undefined;
+  return copy?.backup === undefined || copy.name === undefined ? undefined : { ...copy, name: copy.name };
+}
+
+/** Returns the rollback with the time at which its backup began, which may be hours before the update, or the finding that refuses it. */
+export async function resolveRestore(
+  rollback: GuestRollback,
+  copy: RollbackSnapshot,
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<GuestRollback | Finding> {
+  const { title } = rollback;
+  const excludedPaths = await readExcludedPaths(runtime.ports.store, copy.run, title);
+  const assessment =
+    excludedPaths === undefined
+      ? await assessRestore(guest, copy.name, cluster, runtime)
+      : ({ kind: 'refused', ...createExcludedPathsRefusal(excludedPaths) } as const);
+  if (assessment.kind === 'possible') return { ...rollback, snapshotAtMs: assessment.atMs };
+  const remedy = assessment.kind === 'unknown' ? 'check that storage' : assessment.remedy;
+  const retry = remedy === undefined ? [] : [rich`${remedy}; then: ${formatGuestRollbackCommand(toGuestRollbackRequest(rollback))}`];
+  const notes = await describeRestoreAsNewGuest(copy, `its backup from before run ${copy.run}`, guest, cluster, runtime.ports.shell);
+  const ways = [...retry, ...notes.filter(({ code }) => code === 'copy.kept').map(formatCause)];
+  return createRollbackFinding(
+    title,
+    `${title} cannot be restored ${remedy === undefined ? 'under its own VMID' : 'now'}`,
+    assessment.why,
+    ways.length === 0 ? 'use one of your own snapshots or backups in Proxmox VE' : joinText(ways, '; '),
+  );
+}
+
+/** vzdump.conf may have been edited since the backup. */
+async function readExcludedPaths(store: StateStore, run: string, title: string): Promise<string | undefined> {
+  const stored = await readRun(store, run);
+  const turn = stored.readable ? findMachinePlan(title, stored.state) : undefined;
+  return turn && findPlannedBackup(turn)?.excludedPaths;
+}
+
+export function describeRestoreWork({ replaced, untouched }: PossibleRestore, { replicas }: GuestFacts): readonly string[] {
+  const kept = untouched.map(({ key, volume }) => `${key} (${volume})`);
+  return [
+    `restores ${formatList(replaced.map(({ key }) => key))} to new volumes, and only then deletes the present ones`,
+    ...(kept.length === 0
+      ? []
+      : [`the data in ${formatList(kept)} is not in the backup: it stays attached as it is, and does not go back`]),
+    ...(replicas === undefined ? [] : ['its next replication sends the restored volumes in full']),
+  ];
+}

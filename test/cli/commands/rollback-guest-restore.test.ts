@@ -1,0 +1,235 @@
+/** Tests `proxroll rollback GUEST` for a guest that has only a backup, through the real command line and service. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { publishPackages } from '../../../sim/packages/apt.ts';
+import { getVolumeId, listOwnDisks } from '../../../sim/guests/guest-config.ts';
+import { GiB, type GuestSpec } from '../../../sim/world/spec.ts';
+import { splitCommandLineAtSpaces } from '../../../src/clients/core/command.ts';
+import { buildContainer, NightlySite, securityFix } from '../../engine/records/nightly-site.ts';
+
+const bindMount = { mp0: '/mnt/media,mp=/media' };
+const nextConfigPath = 'priv/proxroll-restore-110.conf';
+const firewallPath = 'firewall/110.fw';
+
+async function patchOvernight(spec: Partial<GuestSpec> = {}, { breaks = true, storage = 'usb' } = {}) {
+  const guests = { 110: buildContainer('films', { pending: [securityFix] }, { config: bindMount, ...spec }) };
+  const config = `guests.patch: { all: { snapshot: if-possible, backup: ${storage} } }`;
+  const site = await NightlySite.create(guests, config, 'targets: 110', [], {
+    storages: { thin: { type: 'lvmthin', content: 'images,rootdir' }, files: { type: 'dir', content: 'rootdir' }, pbs: { type: 'pbs' } },
+  });
+  const { program } = site;
+  const { world } = program;
+  const [guest, node] = [world.guest(110), world.node('pve1')];
+  world.pmxcfs.write(node, firewallPath, 'old rules\n');
+  if (breaks) site.breakAtNextUpgrade(110);
+  await site.passNights();
+  await program.clock.pass(5 * 3_600_000);
+  world.pmxcfs.write(node, firewallPath, 'present rules\n');
+  const call = async (command: string, expectedExit?: number): Promise<string> => {
+    const { exit, out, err } = await program.calls(command.split(' '));
+    await program.ends();
+    const text = `${out} ${err}`.replaceAll(/\s+/g, ' ');
+    assert.equal(exit, expectedExit ?? exit, text);
+    return text;
+  };
+  const observe = () => ({
+    isUp: guest.up,
+    hasUpdate: guest.inside?.apt.installed.get('libexpat1') === '2.7.1-2+deb13u1',
+    config: guest.config.split('\n').sort().join('\n'),
+    volumes: listOwnDisks(guest).map(getVolumeId).sort(),
+    firewall: world.pmxcfs.read(node, firewallPath),
+    leftovers: [...world.pmxcfs.made.keys()].filter((path) => path.includes('proxroll-restore')),
+    lostDisks: world.log.entries.filter(({ event }) => event.type === 'disk.lost').length,
+  });
+  const onRestore = (afterMs: number, act: () => void): void =>
+    void world.log.listen(({ event }) => void (event.type === 'restore.began' && world.timers.after(afterMs, act)));
+  return { site, program, world, node, guest, call, observe, onRestore };
+}
+
+test('repairs a container with a bind mount by the command in its message, and leaves its other volumes alone', async () => {
+  const config = {
+    ...bindMount,
+    mp1: 'zfs:subvol-110-disk-1,mp=/cache,size=10000G',
+    mp2: 'zfs:subvol-200-disk-0,mp=/b,size=1G',
+    unused0: 'zfs:subvol-110-disk-2',
+  };
+  const { site, guest, call, observe } = await patchOvernight({ config });
+  const before = observe();
+  const [command = ''] = /rollback 110 --snapshot usb:\S+/.exec(await call('status')) ?? [];
+  assert.doesNotMatch(await call('status --verbose'), /NEW_VMID/);
+  const plan = await call('rollback films --dry-run', 0);
+  assert.match(plan, /goes back to backup usb:backup\/.* restores rootfs to new volumes/);
+  assert.match(plan, /mp0 \(\/mnt\/media\), mp1 \(zfs:subvol-110-disk-1\), .* does not go back/);
+  assert.match(plan, /its present state is backed up to usb/);
+  assert.doesNotMatch(plan, /that backup lacks/);
+  assert.deepEqual(observe(), before);
+  guest.set('memory', '64');
+  assert.match(await call(`${command} --yes`, 0), /rolled back to its backup from 2026-03-02 03:00 UTC/);
+  assert.deepEqual(observe(), {
+    ...before,
+    hasUpdate: false,
+    config: before.config.replace('subvol-110-disk-0', 'subvol-110-disk-3'),
+    volumes: ['zfs:subvol-110-disk-1', 'zfs:subvol-110-disk-2', 'zfs:subvol-110-disk-3'],
+  });
+  assert.doesNotMatch(await call('status --verbose'), /needs repair/);
+  assert.match(await call('rollback films --yes', 3), /has already been taken back/);
+  await site.passNights();
+  assert.equal(observe().hasUpdate, false);
+});
+
+for (const [title, spec, storage] of [
+  ['a container from a backup server', { storage: 'thin' }, 'pbs'],
+  ['a VM', { kind: 'qemu', storage: 'thin', withoutSnapshots: true, config: { agent: '1', scsi1: '/dev/sdb,backup=0' } }, 'usb'],
+] as const)
+  test(`restores ${title} with its earlier configuration, and saves it in a backup`, async () => {
+    const { world, call, observe } = await patchOvernight(spec, { storage });
+    const before = observe();
+    await call('rollback 110 --yes', 0);
+    assert.deepEqual(observe(), {
+      ...before,
+      hasUpdate: false,
+      config: before.config.replace('disk-0', 'disk-1'),
+      volumes: ['thin:vm-110-disk-1'],
+    });
+    assert.equal(world.backups.all.filter(({ notes }) => notes?.startsWith('before the rollback')).length, 1);
+  });
+
+test('gives a guest no firewall rules that only its backup has', async () => {
+  const { world, node, call, observe } = await patchOvernight();
+  world.pmxcfs.remove(node, firewallPath);
+  await call('rollback 110 --yes', 0);
+  assert.equal(observe().firewall, undefined);
+});
+
+test("returns a verified guest to the owner's backup on which its turn has relied, and dates the loss from that backup", async () => {
+  const { world, guest, call, observe } = await patchOvernight({ backup: { storage: 'usb', ageMs: 0 } }, { breaks: false });
+  assert.deepEqual(
+    world.backups.all.map(({ owner }) => owner),
+    ['user'],
+  );
+  guest.restoreFaults.push('is-killed');
+  await call('rollback 110 --yes', 6);
+  assert.match(await call('rollback 110 --yes', 0), /rolled back to its backup from 2026-03-01 04:00 UTC/);
+  assert.equal(observe().hasUpdate, false);
+});
+
+test('undoes both updates if the second has relied on the backup of the first', async () => {
+  const { guest, call, observe } = await patchOvernight({}, { breaks: false });
+  assert.ok(guest.inside);
+  publishPackages(guest.inside, [{ name: 'nginx', from: '1', to: '2' }]);
+  await call('run 110 --now --yes', 0);
+  assert.match(await call('rollback 110 --yes', 0), /from before its last 2 runs/);
+  assert.equal(observe().hasUpdate, false);
+});
+
+for (const option of ['', ' --no-save'])
+  for (const [fault, cause] of [
+    ['is-truncated', /premature end/],
+    ['is-killed', /could not be restored/],
+    ['hangs', /did not finish within 2 h/],
+  ] as const)
+    test(`keeps the present guest if the restore ${fault}${option}, and succeeds when asked again`, async () => {
+      const { guest, call, observe } = await patchOvernight();
+      const before = observe();
+      guest.restoreFaults.push(fault);
+      assert.match(await call(`rollback 110 --yes${option}`), cause);
+      assert.deepEqual(observe(), before);
+      await call(`rollback 110 --yes${option}`, 0);
+      assert.equal(observe().hasUpdate, false);
+    });
+
+test('keeps the record of a guest whose unfinished restore has taken its name, and prints commands that bring it back', async () => {
+  const { program, world, node, guest, call, observe, onRestore } = await patchOvernight();
+  const before = observe();
+  // The step cannot end while this file cannot be read.
+  let next = '';
+  onRestore(10_000, () => {
+    if (next !== '') return;
+    next = world.pmxcfs.read(node, nextConfigPath) ?? '';
+    world.pmxcfs.remove(node, nextConfigPath);
+  });
+  guest.restoreFaults.push('is-killed');
+  await call('rollback 110 --yes');
+  world.pmxcfs.write(node, nextConfigPath, next);
+  assert.deepEqual([guest.lock, guest.shownName], ['create', 'CT110']);
+  await call('updates --refresh');
+  assert.match(await call('rollback 110 --yes', 3), /a restore is running or has not finished.*proxroll changes/);
+  const commands = (await call('changes')).match(/mv \S+ \S+|pct start 110/g) ?? [];
+  for (const command of commands) await program.clock.drive(world.execute(node, splitCommandLineAtSpaces(command)));
+  assert.deepEqual({ ...observe(), volumes: before.volumes }, before);
+  await program.clock.pass(60_000);
+  assert.match(await call('status --verbose'), /films.*needs repair/);
+  await call('rollback 110 --yes', 0);
+  assert.equal(observe().hasUpdate, false);
+});
+
+test('stops a restore before it fills the pool', async () => {
+  const { world, node, call, observe, onRestore } = await patchOvernight({ storage: 'thin', backupMs: 160_000 });
+  const before = observe();
+  onRestore(1000, () => world.storages.write('thin', node, world.storages.getFreeBytes('thin', node) - 1.5 * GiB));
+  assert.match(await call('rollback 110 --yes'), /storage thin on pve1 was almost full/);
+  assert.deepEqual(observe(), before);
+  assert.equal(Math.round(world.storages.getFreeBytes('thin', node) / 2 ** 20), 1536);
+});
+
+for (const [title, freesAfterMs, cause] of [
+  ['is still full', undefined, /storage files on pve1 has filled up/],
+  ['has room again', 2, /has logged "I\/O error, dev loop0"/],
+] as const)
+  test(`does not trust a restore that succeeds although its storage has filled up and ${title}`, async () => {
+    const { world, node, call, observe, onRestore } = await patchOvernight({ storage: 'files' });
+    const before = observe();
+    let takenBytes = 0;
+    onRestore(39_999, () => world.storages.write('files', node, (takenBytes = world.storages.getFreeBytes('files', node))));
+    if (freesAfterMs !== undefined) onRestore(39_999 + freesAfterMs, () => world.storages.write('files', node, -takenBytes));
+    assert.match(await call('rollback 110 --yes'), cause);
+    assert.deepEqual(observe(), before);
+  });
+
+test('names a replaced volume that it cannot delete', async () => {
+  const { world, call, observe } = await patchOvernight();
+  Object.assign(world.storages.find('zfs') ?? {}, { refusesDeletion: true });
+  await call('rollback 110 --yes');
+  assert.match(await call('report'), /pvesm free zfs:subvol-110-disk-0/);
+  assert.deepEqual([observe().isUp, observe().hasUpdate], [true, false]);
+});
+
+test('deletes nothing if somebody gives the guest other disks during its restore', async () => {
+  const { world, node, guest, call, observe } = await patchOvernight();
+  world.log.listen(({ event }) => {
+    if (event.type === 'restore.began')
+      world.timers.after(40_001, () => world.pmxcfs.write(node, guest.configPath, 'rootfs: thin:vm-110-disk-5,size=1G\n'));
+  });
+  assert.match(await call('rollback 110 --yes'), /none of its disks was deleted.*mv \/etc\/pve\/priv\/proxroll-restore-110.conf/);
+  assert.deepEqual(observe().volumes, ['thin:vm-110-disk-5', 'zfs:subvol-110-disk-0', 'zfs:subvol-110-disk-1']);
+});
+
+type Site = Awaited<ReturnType<typeof patchOvernight>>;
+const refusals: readonly (readonly [string, (site: Site) => unknown, RegExp])[] = [
+  [
+    'a pool without room',
+    ({ world, node }) => world.storages.write('zfs', node, world.storages.getFreeBytes('zfs', node) - 2 * GiB),
+    /has 2.* GiB free, and needs 3/,
+  ],
+  ['a protected guest', ({ guest }) => (guest.set('protection', '1'), guest.applyPendingConfig()), /pct set 110 --protection 0/],
+  ["the owner's snapshot", ({ guest }) => (guest.snapshots = ['mine']), /destroy its snapshots: mine/],
+  ["another tool's ZFS snapshot", ({ guest }) => (guest.externalSnapshots = [{ name: 'daily', newerThan: [] }]), /subvol-110-disk-0@daily/],
+  ['excluded paths', ({ node }) => node.files.set('/etc/vzdump.conf', 'exclude-path: /srv\n'), /those files would be lost/],
+];
+for (const [title, prepare, expected] of refusals)
+  test(`refuses ${title} before the guest stops, and says how to restore it as a new guest`, async () => {
+    const site = await patchOvernight();
+    prepare(site);
+    const [before, stops] = [site.observe(), site.guest.interruptions.length];
+    const refusal = await site.call('rollback 110 --yes', 3);
+    assert.match(refusal, expected);
+    assert.match(refusal, /pct restore NEW_VMID usb:backup/);
+    assert.deepEqual([site.observe(), site.guest.interruptions.length], [before, stops]);
+  });
+
+test("advises a new VMID from the start if the backup holds another guest's volume", async () => {
+  const { call } = await patchOvernight({ config: { ...bindMount, mp1: 'zfs:subvol-200-disk-0,mp=/b,backup=1,size=1G' } });
+  assert.doesNotMatch(await call('status'), /proxroll rollback/);
+  assert.match(await call('status --verbose'), /pct restore NEW_VMID/);
+  assert.match(await call('rollback 110 --yes', 3), /cannot be restored under its own VMID.* is not its own volume/);
+});
