@@ -22,6 +22,8 @@ config: { guests: { patch: { 201: { name: media, snapshot: if-possible, backup: 
 ${rest}`;
 }
 
+const restoreScenario = buildScenario({ rest: 'do: [{ when: +1h after run finished, person: rolls-back, guest: 201 }]' });
+
 function withChangedWord(from: string, to: string): (real: Ports) => Ports {
   return (real) =>
     withShell(real, (host, command, inner) => {
@@ -90,6 +92,23 @@ export const plantedBackupBugs: readonly PlantedBug[] = [
     ports: withCommandBeforeBackup((volume) => ['pvesm', 'free', volume]),
   },
   { invariant: 78, bug: 'a backup is restored', scenario, ports: withCommandBeforeBackup((volume) => ['pct', 'restore', '900', volume]) },
+  {
+    invariant: 49,
+    bug: "Proxmox VE's restore sees the guest's disks",
+    scenario: restoreScenario,
+    ports: (real) =>
+      withShell(real, (host, command, inner) => {
+        const argv = command.argv.map((word) => (word === 'memory: 128' ? 'rootfs: thin:vm-201-disk-0,size=8G' : word)) as unknown as Argv;
+        return inner.run(host, { ...command, argv });
+      }),
+  },
+  {
+    invariant: 49,
+    bug: 'a replaced volume is overlooked',
+    scenario: restoreScenario,
+    ports: (real) =>
+      withRewrittenOutput(real, (_command, { stdout }) => stdout.replace('"vmid":201,"volid":"thin:vm-201-disk-0"', '"volid":""')),
+  },
   { invariant: 79, bug: 'an old backup is taken for a recent one', scenario, ports: withFreshBackups },
   {
     invariant: 79,

@@ -187,7 +187,7 @@ for (const [afterMs, lock, archives] of [
     assert.deepEqual([guest.snapshots, guest.lock, guest.up, (await list()).length], [['vzdump'], lock, lock === undefined, archives]);
   });
 
-test('restores a backup only to a free VMID', async () => {
+test('restores a backup only to a free VMID, unless it is forced', async () => {
   const { run, list, world } = setUp({ otherBackups });
   const volid = (await list())[0]?.volid ?? '';
   assert.equal((await run('pve1', `pct restore 120 ${volid} --storage thin`)).exitCode, 255);
