@@ -19,8 +19,10 @@ export interface CopyFacts {
   /** The unfinished rollbacks that a person has asked for, each with the name of the copy to which it returns. */
   readonly rollbacks?: readonly { readonly run: string; readonly copy: string }[];
   readonly corruptBackups?: readonly string[];
-  /** True if a snapshot would fill the guest's pool or keep the guest from moving. */
+  /** True if any snapshot would keep the guest from moving, or a guest from being patched. */
   readonly isSnapshotInTheWay?: boolean;
+  /** True if the guest's pool is running short. Its older snapshots go first, because they may be the cause. */
+  readonly isPoolShort?: boolean;
 }
 
 /** `keepDays` is 0 if the turn has changed nothing, has been undone, or was planned to keep no snapshot. */
@@ -135,6 +137,7 @@ function decideKeptSnapshot(copy: GuestCopy, record: MachineRecord, facts: CopyF
     (other) => isOwnCopy(other) && (other.retention === undefined || held.includes(other) || facts.nowMs < getEndMs(other, facts)),
   );
   const kept = lasting.filter((other) => other.retention !== undefined && !isSavedState(other) && !held.includes(other));
+  if (facts.isPoolShort === true && (kept.length < 2 || sortByAge(kept, facts).at(-1) !== copy)) return go('in-the-way');
   const excess = Math.max(kept.length - maxCopiesOfKind, lasting.length - maxCopiesOfGuest, 0);
   const isReplaced = sortByAge(kept, facts).slice(0, -1).slice(0, excess).includes(copy);
   return isReplaced ? go('replaced') : stayUntil('kept-snapshot', getEndMs(copy, facts), facts);

@@ -74,6 +74,12 @@ function listReasons(copies: readonly GuestCopy[], facts: Partial<CopyFacts> = {
     .join(' ');
 }
 
+test('on a pool that runs short, the newest kept snapshot goes only once no older one is left', () => {
+  const [older, newest] = [kept('older'), { ...kept('newest'), atMs: 1 }];
+  assert.equal(listReasons([older, newest], { isPoolShort: true }), 'in-the-way kept-snapshot');
+  assert.equal(listReasons([newest], { isPoolShort: true }), 'in-the-way');
+});
+
 for (const [what, copies, reasons] of [
   ['the newest stays', build({}, { atMs: 9 }, {}), 'needless newest needless'],
   ["the current run's is the newest", build({}, { run: 'now', atMs: -1 }, {}), 'needless newest needless'],

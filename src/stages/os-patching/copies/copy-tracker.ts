@@ -71,7 +71,7 @@ export class CopyTracker {
   }
 
   /** Asks `decideCopies`, with what the run knows. */
-  decide(more: Pick<CopyFacts, 'turnEnd' | 'corruptBackups' | 'isSnapshotInTheWay'> = {}): readonly CopyVerdict[] {
+  decide(more: Pick<CopyFacts, 'turnEnd' | 'corruptBackups' | 'isSnapshotInTheWay' | 'isPoolShort'> = {}): readonly CopyVerdict[] {
     const [{ ports, config }, state] = [this.context.runtime, this.context.state()];
     const guest = valueOrDefault(this.context.getClusterState().guests, []).find(({ vmid }) => vmid === this.#before.guest?.vmid);
     // While the guest's name is unknown, so is the setting of an entry with that name.
@@ -82,8 +82,8 @@ export class CopyTracker {
   }
 
   /** Lists the snapshots that go if they are in the way. */
-  listKeptSnapshots(): readonly GuestCopy[] {
-    return this.#listUntried(this.decide({ isSnapshotInTheWay: true }).filter(({ reason }) => reason === 'in-the-way'));
+  listKeptSnapshots(cause: Pick<CopyFacts, 'isSnapshotInTheWay' | 'isPoolShort'> = { isSnapshotInTheWay: true }): readonly GuestCopy[] {
+    return this.#listUntried(this.decide(cause).filter(({ reason }) => reason === 'in-the-way'));
   }
 
   /** Lists the timed copies that go. */

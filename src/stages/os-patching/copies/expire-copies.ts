@@ -57,17 +57,18 @@ export async function expireCopiesOfGuest(tracked: TrackedGuest, cluster: Cluste
 }
 
 async function releaseObstructingSnapshots(tracked: TrackedGuest, cluster: ClusterState, cache: ShortageCache): Promise<boolean> {
-  const [{ ports, config }, kept] = [tracked.tracker.context.runtime, tracked.tracker.listKeptSnapshots()];
-  if (kept.length === 0) return false;
-  let isInTheWay = wouldSnapshotPinGuest(tracked.guest, cluster);
+  const { ports, config } = tracked.tracker.context.runtime;
+  if (tracked.tracker.listKeptSnapshots().length === 0) return false;
+  let isPoolShort = false;
   for (const storage of listGuestStorages(tracked.guest, cluster, ports.shell)) {
     const isShort = cache.get(getPoolKey(storage)) ?? (await isStorageRunningShort(storage, config));
     cache.set(getPoolKey(storage), isShort);
-    isInTheWay ||= isShort;
+    isPoolShort ||= isShort;
   }
-  if (!isInTheWay) return false;
+  const obstructing = tracked.tracker.listKeptSnapshots({ isPoolShort, isSnapshotInTheWay: wouldSnapshotPinGuest(tracked.guest, cluster) });
+  if (obstructing.length === 0) return false;
   cache.clear();
-  return deleteTimedCopies(tracked, kept);
+  return deleteTimedCopies(tracked, obstructing);
 }
 
 function getPoolKey({ node, storage, row }: GuestStorage): string {
