@@ -9,13 +9,16 @@ import { getPageText, listActions } from './page-text.ts';
 
 const accounts = {
   'root@pam': { '/': administrator },
-  'owner@pve': { '/vms/110': { 'VM.Audit': 1, 'VM.Snapshot.Rollback': 1 } },
-  'neighbour@pve': { '/vms/110': { 'VM.Audit': 1, 'VM.PowerMgmt': 1 }, '/vms/111': { 'VM.Audit': 1, 'VM.Snapshot': 1 } },
+  'owner@pve': { '/vms/110': { 'VM.Audit': 1, 'VM.PowerMgmt': 1, 'VM.Snapshot': 1 } },
+  'neighbour@pve': { '/vms/110': { 'VM.Audit': 1, 'VM.PowerMgmt': 1 }, '/vms/111': { 'VM.Audit': 1, 'VM.PowerMgmt': 1, 'VM.Snapshot': 1 } },
   'auditor@pve': { '/': auditor },
 } as const;
 
 async function createSite(): Promise<FailingSite> {
-  const site = await FailingSite.create([{ pending: [app] }, { pending: [app] }], 'snapshot: keep', ['app=4']);
+  const site = await FailingSite.create([{ pending: [app] }, { pending: [{ ...app, name: 'other' }] }], 'snapshot: keep', [
+    'app=4',
+    'other=4',
+  ]);
   await site.passNights(1);
   return site;
 }
@@ -33,16 +36,16 @@ test('rolls back only what was shown, and only for an account that may roll that
   const start = { wish: 'rollback', target: '110', plan, snapshot } as const;
   for (const action of [{ wish: 'plan-rollback', target: '110' } as const, start, { ...start, plan: other.plan }])
     for (const name of ['neighbour@pve', 'auditor@pve'] as const)
-      assert.match(JSON.stringify(await site.program.wishes(action, accounts[name], name)), /requires VM.Snapshot.Rollback on \/vms\/110/);
+      assert.match(
+        JSON.stringify(await site.program.wishes(action, accounts[name], name)),
+        /requires .*VM.Snapshot.Rollback on \/vms\/110/,
+      );
   for (const change of [{ plan: other.plan }, { snapshot: 'older' }])
     assert.match(JSON.stringify(await site.program.wishes({ ...start, ...change })), /the plan of the rollback has changed/);
 
   assert.deepEqual(await site.program.wishes(start, accounts['owner@pve'], 'owner@pve'), { said: 'The rollback is starting' });
   assert.equal(await site.program.ends(), 0, await site.print('status'));
-  assert.deepEqual(
-    [110, 111].map((vmid) => site.getSystem(vmid).apt.installed.get('app')),
-    ['3', '4'],
-  );
+  assert.deepEqual([site.getSystem(110).apt.installed.get('app'), site.getSystem(111).apt.installed.get('other')], ['3', '4']);
   assert.match(await site.print('history', 'web0'), /rolled back on request: 1 package.* app 4 3 .*failed: 1 package.* app 3 4/);
 });
 

@@ -12,6 +12,16 @@ export interface ReplacedVolume {
   readonly volume: string;
 }
 
+/** What a restore uses besides the guest itself. The web UI derives an account's required rights from it. */
+export interface RestoredResources {
+  /** The storage of the backup, and those of the restored volumes. */
+  readonly storages: readonly string[];
+  readonly bridges: readonly string[];
+  /** The keys of the backup's configuration that reach into the node, such as a bind mount, a device or a hook script. */
+  readonly hostKeys: readonly string[];
+  readonly isPrivileged: boolean;
+}
+
 /** What any later process needs to end a restore that has begun. */
 export interface UnfinishedRestore {
   readonly unit: string;

@@ -17,6 +17,7 @@ import {
   type MachineStepDefinition,
   type MachineStepName,
 } from './machine-steps.ts';
+import type { RestoredResources } from '../guests/guest-restore.ts';
 import type { DataServer } from '../database-detection/data-servers.ts';
 import type { RollbackSave } from './rollback-save.ts';
 
@@ -197,6 +198,8 @@ export interface MachineStep extends StepBase {
   readonly withoutSave?: string;
   /** Set on the step that saves the guest's state, if a person has asked for the rollback. An automatic one decides at its shutdown. */
   readonly save?: RollbackSave;
+  /** Set on the rollback step if it restores a backup. */
+  readonly restores?: RestoredResources;
   /** Set on the rollback step: what the rollback is meant to repair. */
   readonly damage?: readonly string[];
   /**

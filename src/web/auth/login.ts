@@ -17,6 +17,8 @@ export interface WebAccount {
   readonly permissions: AccountPermissions;
   /** For an API token, the ids of the inventory's rows that it may see. */
   readonly auditableRows?: AuditableRows;
+  /** Asks Proxmox VE for a person's privileges on any ACL path. A token has none, because it cannot act. */
+  readonly readPrivileges?: (path: string) => Promise<readonly string[]>;
 }
 
 export type LoginResult =
@@ -51,6 +53,7 @@ export async function verifyLogin(
   return toLoginResult(async () => ({
     name: parsed.user,
     permissions: await (parsed.user === 'root@pam' ? loadTopLevelPermissions(client) : loadPermissions(client, listResources)),
+    readPrivileges: async (path) => Object.keys((await client.getPermissions(path))[path] ?? {}),
   }));
 }
 

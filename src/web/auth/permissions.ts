@@ -115,8 +115,8 @@ const view: Requirement = { node: ['Sys.Audit'], guest: ['VM.Audit'], patchesGue
 const pause: Requirement = { node: ['Sys.Audit', 'Sys.PowerMgmt'], guest: ['VM.Audit', 'VM.PowerMgmt'], patchesGuests: false };
 const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGuests: false };
 const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
-/** Proxmox VE asks for nothing else, although its rollback stops the guest and can start it again. */
-const rollBack: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.Snapshot.Rollback'], patchesGuests: false };
+/** Every rollback stops and starts its guest. `rollback-rights.ts` adds what its plan needs. */
+const rollBack: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot.Rollback'], patchesGuests: false };
 
 const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.

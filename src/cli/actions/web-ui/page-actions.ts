@@ -11,6 +11,7 @@ import {
   isHoldActive,
 } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
 import { parseWebUiActionRequest, type WebUiRootOnlyData, type WebUiAction, type WebUiActionResult } from '../../../web/page-actions.ts';
+import type { WebAccount } from '../../../web/auth/login.ts';
 import { toScheduleFacts } from '../../../web/schedule-facts.ts';
 import { applyRunSchedule, findSchedule } from '../../../config/schedules.ts';
 import { defaultScheduleName } from '../../../model/schedules/run-schedule.ts';
@@ -46,10 +47,10 @@ export async function handleWebUiActionRequest(
 ): Promise<WebUiActionResult> {
   const request = parseWebUiActionRequest(line);
   if (request === undefined) return { refused: 'the web UI sent an invalid request', advice: 'reload the page' };
-  return performWebUiActionIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
+  return performWebUiActionIfAuthorized(session, request, login, (account) => performPageAction(session, request.wish, account));
 }
 
-async function performPageAction(session: CliSession, action: WebUiAction): Promise<WebUiActionResult> {
+async function performPageAction(session: CliSession, action: WebUiAction, account: WebAccount): Promise<WebUiActionResult> {
   switch (action.wish) {
     case 'resources':
       return { resources: await (await session.connectForControl()).listResources() };
@@ -62,9 +63,9 @@ async function performPageAction(session: CliSession, action: WebUiAction): Prom
     case 'plan-machine':
       return planMachine(session, action.target);
     case 'plan-rollback':
-      return { said: 'The plan is ready', rollback: await previewRollback(session, action.target) };
+      return { said: 'The plan is ready', rollback: await previewRollback(session, action.target, account) };
     case 'rollback':
-      return startRollback(session, action);
+      return startRollback(session, action, account);
     case 'pause':
       return pause(session, action.run);
     case 'cancel':

@@ -3,17 +3,22 @@ import { computePlanDigest } from '../../../model/plan/plan-digest.ts';
 import { sanitizeRunReason } from '../../../model/run/audit.ts';
 import { isBlockingFinding } from '../../../model/run/finding.ts';
 import type { RollbackPreview, WebUiAction, WebUiActionResult } from '../../../web/page-actions.ts';
+import type { WebAccount } from '../../../web/auth/login.ts';
+import { listRollbackRights } from '../../../web/auth/rollback-rights.ts';
+import { assertRollbackRights } from './page-authorization.ts';
 import { prepareGuestRollback, startGuestRollback } from '../../commands/rollback-guest.ts';
 import { CommandRefusedError } from '../../errors/errors.ts';
 import type { CliSession } from '../../session.ts';
 
-/** @throws CommandRefusedError if the guest cannot be rolled back now. */
-export async function previewRollback(session: CliSession, target: string): Promise<RollbackPreview> {
+/** @throws CommandRefusedError if the guest cannot be rolled back now. It also refuses an account that lacks a right for this plan. */
+export async function previewRollback(session: CliSession, target: string, account: WebAccount): Promise<RollbackPreview> {
   const { rollback, plan, findings } = await prepareGuestRollback(session, await session.connect(), { guest: target });
   // The privileges were checked for a VMID, but an entry under `machines` can have a number as its name.
   if (String(rollback.guest.vmid) !== target) throw new CommandRefusedError(`there is no guest ${target}`, '', 'reload the page');
   const blocker = findings.find(isBlockingFinding);
   if (blocker !== undefined) throw new CommandRefusedError(blocker.headline, blocker.evidence, blocker.advice);
+  const steps = (plan.machines ?? []).flatMap((machine) => machine.steps);
+  await assertRollbackRights(account, listRollbackRights(rollback.guest.vmid, steps));
   const lines = (plan.machines ?? []).flatMap(({ plannedWork, note }) => plannedWork.concat(note ?? []));
   return { plan: computePlanDigest(plan), snapshot: rollback.snapshot, snapshotAtMs: rollback.snapshotAtMs, lines };
 }
@@ -22,8 +27,9 @@ export async function previewRollback(session: CliSession, target: string): Prom
 export async function startRollback(
   session: CliSession,
   { target, snapshot, plan, reason }: Extract<WebUiAction, { wish: 'rollback' }>,
+  account: WebAccount,
 ): Promise<WebUiActionResult> {
-  const current = await previewRollback(session, target);
+  const current = await previewRollback(session, target, account);
   if (current.plan !== plan || current.snapshot !== snapshot)
     throw new CommandRefusedError('nothing was started: the plan of the rollback has changed', '', "plan it again on the guest's page");
   await startGuestRollback(session, await session.connect(), {

@@ -4,6 +4,7 @@ import { getPropertyStringUnnamedValue } from '../../../clients/proxmox/guests/p
 import { isInBackup } from '../../../gates/backups/backup-before-update.ts';
 import type { RestoreConfig } from '../../../gates/rollback/guest-restore.ts';
 import type { GuestKind } from '../../../model/guests/guest.ts';
+import type { RestoredResources } from '../../../model/guests/guest-restore.ts';
 
 const volumeKeyPattern = /^(rootfs|(mp|unused|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/;
 
@@ -52,6 +53,22 @@ export function parseRestoreConfig(kind: GuestKind, text: string): RestoreConfig
     hasPendingVolumes: pending.split('\n').some((line) => volumeKeyPattern.test(getKey(line))),
     macs: networkCards.toLowerCase().match(/(?<==)(?:[\da-f]{2}:){5}[\da-f]{2}/g) ?? [],
     otherSettings: lines.filter((line) => getKey(line) !== '' && !volumeKeyPattern.test(getKey(line))),
+  };
+}
+
+const hostKeyPattern = /^(lxc\..*|hookscript|args|(dev|usb|hostpci|virtiofs|parallel|rng)\d+)$/;
+
+/** @param archived - The configuration in the backup `archive`. */
+export function listRestoredResources(kind: GuestKind, archive: string, archived: string): RestoredResources {
+  const { volumes, bridges } = parseGuestConfig(kind, archived.split('\n'));
+  const hostVolumes = volumes.filter(({ storage, use }) => storage === undefined && use !== 'iso');
+  const hostSettings = listCurrentLines(archived).filter((line) => hostKeyPattern.test(getKey(line)) || /^serial\d+: \//.test(line));
+  const restored = volumes.filter(({ key, use }) => use === 'cloud-init' || listArchivedKeys(kind, archived).includes(key));
+  return {
+    storages: [...new Set([archive.replace(/:.*/, ''), ...restored.flatMap(({ storage }) => storage ?? [])])],
+    bridges,
+    hostKeys: [...new Set([...hostVolumes.map(({ key }) => key), ...hostSettings.map(getKey)])],
+    isPrivileged: kind === 'lxc' && findSetting(archived, 'unprivileged') !== '1',
   };
 }
 

@@ -21,6 +21,7 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { planRequestedSave } from './requested-save.ts';
 import { describeRestoreWork } from './requested-restore.ts';
+import { listRestoredResources } from '../clients/config-text.ts';
 import { assessRestore } from '../restore/assess-restore.ts';
 import { getCopyKind, isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { estimateBackupS, getRequestedSaveLimitMs } from '../../../gates/rollback/save-before-rollback.ts';
@@ -42,6 +43,7 @@ export async function planRequestedRollback(
     return { machines: [], skippedMachines: [{ subject: title, why: restore.why, remedy }] };
   }
   const restoreS = restore && estimateBackupS(restore.dataBytes);
+  const restores = restore && listRestoredResources(guest.kind, snapshot, restore.archived);
   const save = await planRequestedSave(rollback, guest, cluster, runtime);
   const buildStep = (name: keyof OsPatchingHandlers, why: string): MachineStep => ({
     ...createMachineStep(stage, title, name, handlers[name], why),
@@ -49,7 +51,7 @@ export async function planRequestedRollback(
     ...omitUndefined({ guestUid: getGuestUid(guest) }),
     plannedGuest: toSelectableGuest(guest),
     ...(name === 'save-state' ? { save } : {}),
-    ...(name === 'roll-back' ? omitUndefined({ usuallyS: restoreS }) : {}),
+    ...(name === 'roll-back' ? omitUndefined({ usuallyS: restoreS, restores }) : {}),
     ...(name === 'save-state' && save.kind === 'backup' ? omitUndefined({ usuallyS: save.usuallyS }) : {}),
   });
   const steps = [
