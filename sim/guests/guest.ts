@@ -4,6 +4,7 @@ import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
 import type { GuestStopCause } from './stop-causes.ts';
+import { SimSnapshotTree } from './snapshot-tree.ts';
 import type { SimVolume } from './volume.ts';
 
 /** `io-error` means that QEMU has paused the VM because a write failed. */
@@ -113,6 +114,7 @@ export class SimGuest {
   /** The replicas of the guest's volumes, by node. Replication reverses direction when the guest moves to one of these nodes. */
   replicas: ReadonlyMap<string, SimReplica>;
   #snapshots: readonly string[];
+  readonly #snapshotTree = new SimSnapshotTree();
   /** The snapshots that only ZFS knows, each with those of Proxmox VE that are older. */
   externalSnapshots: readonly { readonly name: string; readonly newerThan: readonly string[] }[];
   /** When a rollback last removed the snapshots of replication. No snapshot can be deleted until each job has run again. */
@@ -213,6 +215,7 @@ export class SimGuest {
       ]),
     );
     this.#snapshots = spec.snapshots ?? [];
+    this.#snapshotTree.follow(this.#snapshots);
     this.externalSnapshots = (spec.zfsSnapshots ?? []).map((name) => ({ name, newerThan: [] }));
     this.withoutSnapshots = spec.withoutSnapshots === true;
     this.unavailable = spec.unavailable ?? {};
@@ -277,6 +280,17 @@ export class SimGuest {
 
   set snapshots(names: readonly string[]) {
     this.#snapshots = names;
+    this.#snapshotTree.follow(names);
+    this.#text = undefined;
+  }
+
+  addSnapshot(name: string, takenAtS: number, description: string | undefined): void {
+    this.#snapshotTree.add(name, takenAtS, description);
+    this.snapshots = [...this.snapshots, name];
+  }
+
+  setParentSnapshot(name: string): void {
+    this.#snapshotTree.current = name;
     this.#text = undefined;
   }
 
@@ -412,9 +426,12 @@ export class SimGuest {
     this.#text ??= (this.#writtenComments ?? (this.kind === 'qemu' ? secretLines : '')).concat(
       ...Object.entries(this.configLines).map(([key, value]) => `${key}: ${value}\n`),
       this.#damaged ? 'cores\u0000 2\n' : '',
-      ...this.snapshots.map(
-        (name) =>
-          `\n[${name}]\ncores: ${this.cores}\n${this.incomplete.has(name) ? `snapstate: ${this.incomplete.get(name) ?? ''}\n` : ''}snaptime: 1767225600\n`,
+      this.#snapshotTree.formatCurrent(),
+      ...this.snapshots.map((name) =>
+        this.#snapshotTree.formatSection(
+          name,
+          `cores: ${this.cores}\n${this.incomplete.has(name) ? `snapstate: ${this.incomplete.get(name) ?? ''}\n` : ''}`,
+        ),
       ),
     );
     return this.#text;

@@ -23,7 +23,7 @@ type Kind = SimGuest['kind'];
 export async function simulateSnapshotCreate(
   process: SimProcess,
   kind: Kind,
-  { operands: [vmid, name = ''] }: GuestCommandArgs,
+  { operands: [vmid, name = ''], options }: GuestCommandArgs,
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
@@ -37,7 +37,7 @@ export async function simulateSnapshotCreate(
   if (kind === 'qemu' && disk !== undefined)
     process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
   process.world.log.recordCommand({ action: 'snapshot', ...guest.commandTarget });
-  guest.snapshots = [...guest.snapshots, name];
+  guest.addSnapshot(name, Math.floor((process.world.timers.now() + process.node.clockOffsetMs) / 1000), options['description']);
   guest.incomplete.set(name, 'prepare');
   const take = async (): Promise<string | undefined> => {
     const error = await snapshotVolumes(toStorageTask(process), volumes, name);
@@ -131,6 +131,7 @@ export async function simulateSnapshotRollback(
   const steps = volumes.flatMap((found) => listRollbackSteps(toStorageTask(process), found, name));
   return runWithGuestLock(process, guest, name, 'rollback', steps, () => {
     guest.saved.get(name)?.();
+    guest.setParentSnapshot(name);
     guest.rolledBackTo = name;
     guest.isFreshlyRolledBack = true;
   });
@@ -222,7 +223,7 @@ function runWithGuestLock(
   steps: readonly (() => Promise<string | undefined>)[],
   commit: () => void,
 ): Promise<number> {
-  const { timers, latencies } = process.world;
+  const { timers, latencies, tasks } = process.world;
   const { node } = process;
   const { bootId } = node;
   guest.lock = lock;
@@ -232,7 +233,7 @@ function runWithGuestLock(
     guest.failingSnapshotOperations.set(lock, failures - 1);
     return process.wait(latencies.snapshotMs).then(() => process.fail(255, failureTexts[lock](guest.vmid)));
   }
-  return runAsGuestTask(process, undefined, async () => {
+  const work = async (): Promise<string> => {
     const ms = process.world.around('guests', latencies.snapshotMs);
     const stepMs = Math.floor(ms / Math.max(1, steps.length));
     for (let index = 0; index === 0 || index < steps.length; index++) {
@@ -244,6 +245,16 @@ function runWithGuestLock(
     commit();
     guest.lock = undefined;
     return 'OK';
+  };
+  return runAsGuestTask(process, undefined, async () => {
+    const task = tasks.start(
+      node,
+      `${guest.kind === 'qemu' ? 'qm' : 'vz'}${lock === 'snapshot-delete' ? 'delsnapshot' : lock}`,
+      `${guest.vmid}`,
+    );
+    const status = await work();
+    tasks.end(task, status);
+    return status;
   });
 }
 

@@ -1,0 +1,47 @@
+/** The `parent` lines and the notes of a guest's snapshots. Source: PVE::AbstractConfig. */
+
+/** The time of the snapshots that a guest starts with. */
+const initialTimeS = 1_767_225_600;
+
+interface SnapshotNode {
+  parent: string | undefined;
+  takenAtS: number;
+  description?: string | undefined;
+}
+
+export class SimSnapshotTree {
+  /** The snapshot that was last taken or rolled back to. */
+  current: string | undefined;
+  readonly #nodes = new Map<string, SnapshotNode>();
+
+  /** A new snapshot becomes the guest's parent, and the children of a deleted one get its parent. */
+  follow(names: readonly string[]): void {
+    for (const [name, { parent }] of this.#nodes) {
+      if (names.includes(name)) continue;
+      this.#nodes.delete(name);
+      for (const node of this.#nodes.values()) if (node.parent === name) node.parent = parent;
+      if (this.current === name) this.current = parent;
+    }
+    for (const name of names) if (!this.#nodes.has(name)) this.add(name, initialTimeS);
+  }
+
+  add(name: string, takenAtS: number, description?: string): void {
+    this.#nodes.set(name, { parent: this.current, takenAtS, description });
+    this.current = name;
+  }
+
+  formatCurrent(): string {
+    return formatParent(this.current);
+  }
+
+  /** @param settings - The section's other lines. */
+  formatSection(name: string, settings: string): string {
+    const { parent, takenAtS = initialTimeS, description } = this.#nodes.get(name) ?? {};
+    const comment = description === undefined ? '' : `#${description.replaceAll(':', '%3A')}\n`;
+    return `\n[${name}]\n${comment}${settings}${formatParent(parent)}snaptime: ${takenAtS}\n`;
+  }
+}
+
+function formatParent(parent: string | undefined): string {
+  return parent === undefined ? '' : `parent: ${parent}\n`;
+}
