@@ -42,14 +42,23 @@ const rolledBack: readonly (readonly [string, Trial, RegExp])[] = [
   [
     'a container on LVM-thin gets a second snapshot',
     { guest: onThin },
-    /lvcreate -kn -prw -n saved-120-rootfs -s pve\/snap_\S+-saved; mount/,
+    /lvcreate -kn -prw -n saved-120-rootfs -s pve\/snap_\S+-saved; mount --mkdir -o nosuid,nodev,nosymfollow /,
   ],
   [
-    'the copy of a VM has no network',
+    'the copy of a VM on LVM-thin takes no room, and has no network',
     { guest: 'storage: thin, config: { agent: "1" }' },
-    /qm clone 120 NEW_VMID --snapname \S+-saved --full 1; qm set .* --delete net0/,
+    /qm clone 120 NEW_VMID --snapname \S+-saved --full 0; qm set .* --delete net0/,
   ],
-  ['a database on ZFS is backed up', {}, /pct restore NEW_VMID usb:backup\/\S+ --storage tank; pct set .*; pct mount NEW_VMID/],
+  [
+    'the full copy of a VM comes with its size and the free space',
+    { guest: 'storage: shared, disk: 290GiB, config: { agent: "1" }' },
+    /takes up to 290 GiB of space on shared \(\d+ GiB were free\), and a full storage stops its guests.*qm clone 120 NEW_VMID \S+ \S+ --full 1/,
+  ],
+  [
+    'a database on ZFS is backed up',
+    {},
+    /GiB of space on tank .*pct restore NEW_VMID usb:backup\/\S+ --storage tank; pct set .*; pct mount NEW_VMID; findmnt .*nosymfollow;/,
+  ],
   ['an idle database is backed up', { inside: 'database-files: [{ path: /srv/shop.db, age: 2h }]' }, /pct restore NEW_VMID/],
   ['an idle database needs no backup', { inside: 'database-files: [{ path: /srv/a.db, age: 2h }]', patch: withoutBackup }, /not saved/],
   ['a guest without a database is backed up too', { inside: '' }, /pct restore NEW_VMID/],

@@ -4,7 +4,7 @@
  */
 import { getMachineTurnScope } from '../../gates/backups/backup-jobs.ts';
 import { moveScheduleAdvice } from '../../model/guests/backup-job.ts';
-import { getGuestCliTool, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatUnlockCommand, type GuestFacts } from '../../model/guests/guest.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
 import { betweenMachines } from '../requests/control-requests.ts';
@@ -18,7 +18,7 @@ import { waitUntil, type PollResult } from '../waiting/wait.ts';
 import { isMachineFinishedOrSkipped } from './turn-outcome.ts';
 import { readRecordBeforeRun } from '../records/record-store.ts';
 import type { Cause } from '../../model/run/cause.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
+import { rich } from '../../model/text/rich-text.ts';
 
 const staleLockWaitMs = 5 * 60_000;
 
@@ -88,7 +88,7 @@ export function waitForAnyUnlock(
 export function describeLastingLock({ guest, lock, isInBackupJob }: LockedGuest): Cause {
   if (isInBackupJob)
     return { code: 'guest.locked', headline: 'its backup lasted longer than the run could wait', advice: moveScheduleAdvice };
-  const unlock = cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`;
+  const unlock = formatUnlockCommand(guest);
   return {
     code: 'guest.locked',
     headline: 'it stayed locked',

@@ -204,9 +204,17 @@ export function getGuestCliTool(kind: GuestKind): 'qm' | 'pct' {
   return kind === 'qemu' ? 'qm' : 'pct';
 }
 
-/** Returns a command such as `qm unlock 101`, which is safe to run once no task is working on the guest. */
-export function formatUnlockCommand({ kind, vmid }: { readonly kind: GuestKind; readonly vmid: number }): RichText {
-  return cmd`${getGuestCliTool(kind)} unlock ${vmid}`;
+/** Returns a command such as `qm unlock 101`, which is safe to run once no task is working on the guest. The lock of `pct mount` goes with its mounts. */
+export function formatUnlockCommand({
+  kind,
+  vmid,
+  lock,
+}: {
+  readonly kind: GuestKind;
+  readonly vmid: number;
+  readonly lock?: string | undefined;
+}): RichText {
+  return cmd`${getGuestCliTool(kind)} ${lock === 'mounted' ? 'unmount' : 'unlock'} ${vmid}`;
 }
 
 export function formatGuestTitle(guest: Pick<GuestFacts, 'kind' | 'vmid' | 'name' | 'configuredName'>): string {

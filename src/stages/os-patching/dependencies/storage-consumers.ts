@@ -4,10 +4,10 @@ import { guestToMachineIdentity, listGuestsUsingMachineStorage, type MachineIden
 import { describeStorageRole } from '../../../gates/storage/storage-role.ts';
 import { findLockingTask, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { getEffectiveGuestPolicy } from '../../../model/guest-policies/evacuation-method.ts';
-import { formatGuestTitle, getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
+import { formatGuestTitle, formatUnlockCommand, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { formatShortList } from '../../../model/text/format.ts';
-import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { rich } from '../../../model/text/rich-text.ts';
 
 export interface StorageConsumers {
   readonly machine: MachineIdentity;
@@ -40,7 +40,7 @@ export function findStorageConsumerObstacle(
     if (guest.lock !== undefined && cluster.tasks.known && findLockingTask(guest, cluster) === undefined)
       return {
         why: `${describe([guest])}, which is locked (${guest.lock}) although no running task holds the lock`,
-        remedy: rich`make sure that no task is using it, then on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`}`,
+        remedy: rich`make sure that no task is using it, then on ${guest.node}: ${formatUnlockCommand(guest)}`,
       };
     const identity = guestToMachineIdentity(guest);
     const further = listGuestsUsingMachineStorage(identity, cluster);

@@ -12,6 +12,7 @@ import { posixQuote } from '../../../model/text/posix-quote.ts';
 import { cmd, joinText, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { formatContainerRestore } from '../backup/restore-advice.ts';
 import { vmConnectionKeysQuery } from '../clients/vm-connections.ts';
+import { describeCopyRoom } from '../storage/copy-room.ts';
 import { findGuest, getVolumeName, listGuestStorages, readPoolName } from '../storage/read-pools.ts';
 
 export function findSavedState(title: string, { run, copyChecks = [] }: RunState): CopyCheck | undefined {
@@ -20,8 +21,11 @@ export function findSavedState(title: string, { run, copyChecks = [] }: RunState
 
 interface Retrieval {
   readonly purpose: string;
+  /** True if the copy shares the blocks of the saved state, and so takes no room. */
+  readonly isThin?: boolean;
   readonly commands: readonly RichText[];
   readonly cleanUp: readonly RichText[];
+  readonly cleanUpReason?: string;
 }
 
 export async function listSavedStateNotes(step: MachineStep, context: RunContext): Promise<readonly Cause[]> {
@@ -29,38 +33,56 @@ export async function listSavedStateNotes(step: MachineStep, context: RunContext
   if (saved?.name === undefined || known === undefined) return [];
   const { name, backup } = saved;
   const guest = { ...known, node: backup?.node ?? context.hosts.get(step.node).through?.node.name ?? known.node };
-  const { purpose, commands, cleanUp } = await (guest.kind === 'qemu' ? planVmRetrieval : planContainerRetrieval)(
-    guest,
-    name,
-    backup !== undefined,
-    context,
-  );
+  const {
+    purpose,
+    isThin,
+    commands,
+    cleanUp,
+    cleanUpReason = '',
+  } = await (guest.kind === 'qemu' ? planVmRetrieval : planContainerRetrieval)(guest, name, backup !== undefined, context);
   const lacks = backup === undefined || backup.leftOut.length === 0 ? '' : `, without ${formatShortList(backup.leftOut)}`;
+  const room = isThin === true ? '' : `${describeCopyRoom(guest, context.getClusterState())}; `;
   const note = { code: 'copy.kept', copy: name } as const;
   return [
     {
       ...note,
       headline: `${describeCopy(saved)} keeps its state from before the rollback for a week${lacks}`,
-      advice: rich`${purpose}, run on ${guest.node}: ${joinText(commands, '; ')}`,
+      advice: rich`${room}${purpose}, run on ${guest.node}: ${joinText(commands, '; ')}`,
     },
-    { ...note, headline: '', advice: rich`when you have what you need: ${joinText(cleanUp, '; ')}` },
+    { ...note, headline: '', advice: rich`when you have what you need${cleanUpReason}: ${joinText(cleanUp, '; ')}` },
   ];
 }
 
 /** A VM's disks can hold anything, so only the VM itself can be relied on to read them. */
-async function planVmRetrieval({ vmid, node }: GuestFacts, name: string, isBackup: boolean, context: RunContext): Promise<Retrieval> {
+async function planVmRetrieval(guest: GuestFacts, name: string, isBackup: boolean, context: RunContext): Promise<Retrieval> {
+  const [{ vmid, node }, storages] = [guest, listGuestStorages(guest, context.getClusterState(), context.runtime.ports.shell)];
+  // Ceph has linked clones too, but they would keep the snapshot from being deleted. Source: `clone_image` of both plugins in pve-storage.
+  const isThin = !isBackup && storages.length > 0 && storages.every(({ row }) => row?.plugin === 'lvmthin');
   const keys = await tryQuery(getLocalShell(context), vmConnectionKeysQuery(node, vmid));
   const removal = keys.known && keys.value.length > 0 ? ` --delete ${keys.value.join()}` : '';
   return {
+    isThin,
     purpose: keys.known
       ? 'to get it as a new VM without a network, which is safe to start'
       : 'to get it as a new VM, whose network devices you must remove before you start it',
     commands: [
-      isBackup ? cmd`qmrestore ${posixQuote(name)} NEW_VMID` : cmd`qm clone ${vmid} NEW_VMID --snapname ${posixQuote(name)} --full 1`,
+      isBackup
+        ? cmd`qmrestore ${posixQuote(name)} NEW_VMID`
+        : cmd`qm clone ${vmid} NEW_VMID --snapname ${posixQuote(name)} --full ${isThin ? 0 : 1}`,
       cmd`qm set NEW_VMID --name saved-${vmid} --onboot 0 --protection 0${removal}`,
     ],
     cleanUp: [cmd`qm stop NEW_VMID`, cmd`qm destroy NEW_VMID`],
   };
+}
+
+const copyFolder = '/var/lib/lxc/NEW_VMID/rootfs';
+
+/**
+ * On the node, a container's absolute link leads to the node's own files, which `tar` or `pct push` would then copy into the guest.
+ * `pct mount` takes no options, so this changes each mount below the folder afterwards. With `bind`, that affects no other mount of theirs.
+ */
+export function formatLinkProtection(folder: string): RichText {
+  return cmd`findmnt -Rlno TARGET ${posixQuote(folder)} | xargs -d '\\n' -n1 mount -o remount,bind,nosymfollow`;
 }
 
 async function planContainerRetrieval(guest: GuestFacts, name: string, isBackup: boolean, context: RunContext): Promise<Retrieval> {
@@ -70,8 +92,14 @@ async function planContainerRetrieval(guest: GuestFacts, name: string, isBackup:
     ? await formatContainerRestore(name, guest, getLocalShell(context))
     : cmd`pct clone ${guest.vmid} NEW_VMID --snapname ${posixQuote(name)} --full 1`;
   return {
-    purpose: 'to read its files in /var/lib/lxc/NEW_VMID/rootfs',
-    commands: [creation, cmd`pct set NEW_VMID --hostname saved-${guest.vmid} --onboot 0 --protection 0`, cmd`pct mount NEW_VMID`],
+    purpose: `to read its files in ${copyFolder}`,
+    commands: [
+      creation,
+      cmd`pct set NEW_VMID --hostname saved-${guest.vmid} --onboot 0 --protection 0`,
+      cmd`pct mount NEW_VMID`,
+      formatLinkProtection(copyFolder),
+    ],
+    cleanUpReason: ', and before a backup job meets that mounted copy',
     cleanUp: [cmd`pct unmount NEW_VMID`, cmd`pct destroy NEW_VMID`],
   };
 }
@@ -89,10 +117,10 @@ async function planThinRetrieval(guest: GuestFacts, snapshot: string, context: R
       const [clone, target] = [`saved-${guest.vmid}-${volume.key}`, posixQuote(`${folder}/${volume.key}`)];
       commands.push(
         cmd`lvcreate -kn -prw -n ${posixQuote(clone)} -s ${posixQuote(snapshotPath)}`,
-        cmd`mount --mkdir -o nosuid,nodev ${posixQuote(`/dev/${group}/${clone}`)} ${target}`,
+        cmd`mount --mkdir -o nosuid,nodev,nosymfollow ${posixQuote(`/dev/${group}/${clone}`)} ${target}`,
       );
       cleanUp.push(cmd`umount ${target}`, cmd`lvremove -y ${posixQuote(`${group}/${clone}`)}`);
     }
   }
-  return commands.length === 0 ? undefined : { purpose: `to read its files in ${folder}`, commands, cleanUp };
+  return commands.length === 0 ? undefined : { purpose: `to read its files in ${folder}`, isThin: true, commands, cleanUp };
 }

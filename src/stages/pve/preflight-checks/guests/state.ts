@@ -2,7 +2,13 @@
 import { listGuestsToStopForStorageOutage } from '../../../../gates/storage/storage-outage.ts';
 import { findLockingTask } from '../../../../model/cluster/cluster-state.ts';
 import { formatSuggestedFixes } from '../../../../model/run/finding.ts';
-import { type GuestFacts, formatGuestTitle, mayGuestBeRunning, getGuestCliTool } from '../../../../model/guests/guest.ts';
+import {
+  type GuestFacts,
+  formatGuestTitle,
+  mayGuestBeRunning,
+  formatUnlockCommand,
+  getGuestCliTool,
+} from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guest-policies/evacuation-method.ts';
 import { suggestGuestPolicyFixes } from './policy-fixes.ts';
 import {
@@ -69,10 +75,16 @@ function describeStaleLock(
   guest: GuestFacts,
   { cluster }: PreflightContext,
 ): Pick<FindingWithoutCheckName, 'headline' | 'evidence' | 'advice'> {
+  if (guest.lock === 'mounted')
+    return {
+      headline: `${formatGuestTitle(guest)} is mounted on ${guest.node}, which locks it`,
+      evidence: 'its backups fail meanwhile',
+      advice: rich`when you are done with its files, run on ${guest.node}: ${formatUnlockCommand(guest)}`,
+    };
   return {
     headline: `${formatGuestTitle(guest)} on ${guest.node} is locked (${guest.lock ?? ''}), but no running task holds the lock`,
     evidence: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
-    advice: rich`make sure that no task is using it, then on ${guest.node}: ${cmd`${getGuestCliTool(guest.kind)} unlock ${guest.vmid}`}`,
+    advice: rich`make sure that no task is using it, then on ${guest.node}: ${formatUnlockCommand(guest)}`,
   };
 }
 

@@ -113,6 +113,11 @@ testCheck('guest-locks', [
     ['blocker', /no running task holds the lock/, /qm unlock 101/],
   ],
   [
+    'a mounted container is to be unmounted, not unlocked',
+    where(guest(101, { kind: 'lxc', lock: 'mounted' })),
+    ['blocker', /is mounted on/, /pct unmount 101/],
+  ],
+  [
     'a backup job of several guests holds the lock, although its task names none',
     {
       cluster: clusterState({
