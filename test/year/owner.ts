@@ -1,4 +1,5 @@
-/** The owner, who approves plans and answers paused runs, often days late. They never start a run, so a lost start shows as a late fix. */
+/** The owner, who approves plans and answers paused runs, often days late. They start no patch run, so a lost start shows as a late fix. */
+import type { SimGuest } from '../../sim/guests/guest.ts';
 import { RandomStream } from '../../sim/runtime/random.ts';
 import { readApprovedPlan } from '../../src/engine/approval/approval.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
@@ -13,6 +14,8 @@ const answerDelaysInDays = [0, 0, 0, 1, 1, 2, 3, 5];
 export class Owner {
   /** What the owner does about a pause before answering it. */
   readonly repairs: ((pause: Occurrence) => Promise<void>)[] = [];
+  /** The guests that the owner restores if they are broken, each with the version that they then blame. */
+  readonly restorable = new Map<SimGuest, { readonly name: string; readonly version: string }>();
   #absences = 0;
   #reasonsNotToApprove = 0;
   /** The day from which the owner means to approve a plan. */
@@ -62,8 +65,23 @@ export class Owner {
     if (this.#absences > 0 || isUnusable) return;
     const pause = this.recorder.findPauseForPerson();
     if (pause !== undefined && day >= this.#drawAnswerDay(getDayNumber(pause.atMs))) await this.answerPause();
+    await this.#restoreBrokenGuests();
     this.#readMessages(day);
     if (day >= this.#approvalDay && this.#reasonsNotToApprove === 0) await this.#approve();
+  }
+
+  /** Naming the culprit frees the security fixes that went back with it. */
+  async #restoreBrokenGuests(): Promise<void> {
+    const { world, clock } = this.program;
+    for (const [guest, { name, version }] of this.restorable) {
+      const isBroken = (): boolean => (guest.inside?.failedUnits.length ?? 0) > 0;
+      if (!isBroken() || !world.node(guest.node).alive || this.recorder.findPauseForPerson() !== undefined) continue;
+      this.restorable.delete(guest);
+      this.seen.actions.push({ atMs: clock.now(), text: `restores ${guest.title}`, isNeeded: true });
+      const { exit } = await this.#type('rollback', `${guest.vmid}`, '--yes');
+      if (exit === 0 && !isBroken()) await this.#type('reject', name, version, '--machine', `${guest.vmid}`);
+      else this.seen.errors.push({ atMs: clock.now(), text: `proxroll rollback has not repaired ${guest.title} (exit code ${exit})` });
+    }
   }
 
   /** If a warning asks for it, the owner renews an approval that their own changes have outdated. */

@@ -72,7 +72,7 @@ function buildStockZfsWorld(): WorldSpec {
     const guest = guests[vmid] ?? assert.fail(`the site has no guest ${vmid}`);
     return { ...guest, config: { mp0: `/rpool/${folder},mp=/${folder}` } };
   };
-  const ordinary = Object.entries(guests).filter(([vmid]) => ['105', '110', '111', '112', '113', '114', '128'].includes(vmid));
+  const ordinary = Object.entries(guests).filter(([vmid]) => ['105', '110', '111', '112', '113', '114', '117'].includes(vmid));
   return {
     ...world,
     nodes: Object.fromEntries(

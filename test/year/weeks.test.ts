@@ -20,6 +20,11 @@ function testDays(site: YearSiteName, firstDay: number, days: number, rows: read
     // The office's disks are qcow2 files on NFS, where no snapshot stays.
     assert.equal(seen.keptSnapshots.size > 0, site !== 'office');
     assert.ok(seen.rollbacks.length > 0, 'no guest was rolled back');
+    if (site === 'stock-zfs')
+      assert.ok(
+        seen.rollbacks.some(({ machine }) => machine === 'ct 121'),
+        'no backup was restored',
+      );
   });
 }
 

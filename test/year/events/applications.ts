@@ -67,6 +67,7 @@ function releaseBadPackage(life: Life, guest: SimGuest): EndEvent {
       setServiceState(system, unit, event.to === `${version}-1` ? 'failed' : 'running');
   });
   publish(`${version}-1`);
+  if (site.name === 'stock-zfs' && !guest.supportsSnapshots) life.owner.restorable.set(guest, { name, version: `${version}-1` });
   repositories.publishSecurityFix('libgcrypt20', [system]);
   return life.beginCondition('bad-release', guest.title, `is offered a broken ${name}`, {}, () => publish(`${version}-2`));
 }
