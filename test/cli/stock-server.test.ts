@@ -138,3 +138,16 @@ for (const [title, usedGib, isSpared] of [
     const { program } = await NightlySite.create(guests, withLocal.replace('local', 'usb'), undefined, [], { storages });
     assert.equal(/storage usb is on the root file system/.test(unwrap((await program.calls(['check'])).out)), isSpared);
   });
+
+test('a person hears beforehand how long the save of a container on LVM-thin may take, and if local has no room for it', async () => {
+  const { site, print, fillLocal } = await createSite(withLocal, { films: { ...bindMount, storage: 'thin', diskBytes: 200 * gib } });
+  site.breakAtNextUpgrade(110);
+  await site.passNights();
+  assert.match(
+    unwrap(await print('rollback', 'films', '--dry-run')),
+    /down for that whole backup, which may take 4 min 16 s on a fast storage/,
+  );
+  fillLocal(60 * gib);
+  await site.program.clock.pass(60_000);
+  assert.match(unwrap(await print('rollback', 'films', '--dry-run')), /cannot be saved, because storage local is on the root file system/);
+});

@@ -1,6 +1,5 @@
 /** Reads the room on the storages to which a restore writes, and what it needs there. */
 import { tryQuery } from '../../../clients/core/query.ts';
-import { thinVolumeUsageQuery } from '../../../clients/linux/thin-pool.ts';
 import type { RestoreRefusal, RestoreStorage } from '../../../gates/rollback/guest-restore.ts';
 import { findPoolFault } from '../../../gates/storage/pool-fault.ts';
 import { allocatesOnWrite } from '../../../gates/storage/pool-space.ts';
@@ -8,11 +7,11 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import type { ReplacedVolume } from '../../../model/guests/guest-restore.ts';
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
-import { mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
 import type { Shell } from '../../../ports/shell.ts';
-import { guestVolumesQuery, storageFreeBytesQuery } from '../clients/guest-restore.ts';
-import { zfsDataSizeQuery } from '../clients/zfs.ts';
-import { getVolumeName, listVolumeStorages, readPoolName, readPoolState, type GuestStorage } from '../storage/read-pools.ts';
+import { storageFreeBytesQuery } from '../clients/guest-restore.ts';
+import { readUsedBytes } from '../storage/backup-size.ts';
+import { listVolumeStorages, readPoolState, type GuestStorage } from '../storage/read-pools.ts';
 import { mayHaveThickZvols, readZfsSnapshotsOnStorage } from '../storage/zfs-volumes.ts';
 
 /** @param volumes - The volumes that are replaced, with the sizes that they have in the backup. */
@@ -62,22 +61,6 @@ async function estimateNeededBytes(guest: GuestFacts, storage: GuestStorage): Pr
     sum += bytes === 0 ? (usedBytes ?? 0) : Math.min(bytes, usedBytes ?? bytes);
   }
   return sum;
-}
-
-async function readUsedBytes(guest: GuestFacts, storage: GuestStorage, volume: GuestVolume): Promise<number | undefined> {
-  const { row, hostShell } = storage;
-  if (row?.plugin === 'zfspool' || row?.plugin === 'lvmthin') {
-    const pool = await readPoolName(storage, row.plugin === 'zfspool' ? 'zfsPools' : 'thinPools');
-    if (!pool.known) return undefined;
-    const name = getVolumeName(volume);
-    const query =
-      row.plugin === 'zfspool' ? zfsDataSizeQuery(`${pool.value}/${name}`) : thinVolumeUsageQuery(`${pool.value.split('/')[0]}/${name}`);
-    return valueOrDefault(await tryQuery(hostShell, query), undefined);
-  }
-  // The file of a linked clone holds only its changes, but the restored disk is complete.
-  if (volume.cloneOf !== undefined) return undefined;
-  const listed = valueOrDefault(await tryQuery(hostShell, guestVolumesQuery(guest, storage.storage)), []);
-  return listed.find((one) => one.volume === volume.volume)?.usedBytes || undefined;
 }
 
 /**

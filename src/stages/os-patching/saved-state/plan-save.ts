@@ -8,7 +8,7 @@ import {
   listVolumesLeftOut,
 } from '../../../gates/backups/backup-before-update.ts';
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/disruption/dependencies.ts';
-import { canRollBackPastSnapshot, estimateBackupS } from '../../../gates/rollback/save-before-rollback.ts';
+import { canRollBackPastSnapshot } from '../../../gates/rollback/save-before-rollback.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -19,7 +19,7 @@ import { mib } from '../../../model/text/format.ts';
 import { queryBackups, queryExcludedPaths } from '../backup/plan-backup.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { assessSecondSnapshotOnStorages } from '../storage/storage-readiness.ts';
-import { readZfsDataBytes } from '../storage/zfs-volumes.ts';
+import { measureSave } from './measure-save.ts';
 
 type Settings = Pick<MachineSettings, 'backup'>;
 type PlanRuntime = Pick<Runtime, 'ports' | 'config'>;
@@ -58,12 +58,8 @@ export async function planRollbackSave(
   if (shortage !== undefined) return { kind: 'none', why: shortage.why };
   const excluded = await queryExcludedPaths(guest, cluster, ports);
   if (!excluded.known) return { kind: 'none', why: `the settings of vzdump cannot be read: ${excluded.why}` };
-  const dataBytes = await readZfsDataBytes(storages);
-  return {
-    ...save,
-    leftOut: listBackupOmissions({ ...save, ...omitUndefined({ excludedPaths: excluded.value }) }),
-    ...(dataBytes === 0 ? {} : { usuallyS: estimateBackupS(dataBytes) }),
-  };
+  const leftOut = listBackupOmissions({ ...save, ...omitUndefined({ excludedPaths: excluded.value }) });
+  return measureSave(guest, { ...save, leftOut }, cluster, { ports, config });
 }
 
 /** Describes the first storage on which a second snapshot would be in the way of the rollback. */

@@ -1,13 +1,15 @@
 /** Measures what a guest's backup has to read, and whether that fits beside the node's own files. Nothing is changed. */
 import { tryQuery } from '../../../clients/core/query.ts';
+import { thinVolumeUsageQuery } from '../../../clients/linux/thin-pool.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
+import { isInBackup, sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
 import { findRootShortage, isOnRootFileSystem } from '../../../gates/backups/root-file-system.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { Shell } from '../../../ports/shell.ts';
+import { guestVolumesQuery } from '../clients/guest-restore.ts';
 import { zfsDataSizeQuery } from '../clients/zfs.ts';
 import { getVolumeName, listGuestStorages, readPoolName, type GuestStorage } from './read-pools.ts';
 
@@ -23,7 +25,7 @@ export async function readBackupSize(guest: GuestFacts, cluster: ClusterState, s
   let [minBytes, maxBytes] = [0, 0];
   for (const volume of listBackedUpVolumes(guest)) {
     const storage = storages.find((one) => one.storage === volume.storage);
-    const bytes = storage && (await readDataBytes(volume, storage));
+    const bytes = storage && (await readUsedBytes(guest, storage, volume));
     if (storage?.row?.plugin === 'zfspool') minBytes += bytes ?? 0;
     maxBytes += bytes ?? (volume.bytes || Number.POSITIVE_INFINITY);
   }
@@ -32,14 +34,24 @@ export async function readBackupSize(guest: GuestFacts, cluster: ClusterState, s
 
 function listBackedUpVolumes({ kind, config }: GuestFacts): readonly GuestVolume[] {
   const disks = config.known ? config.value.volumes.filter(({ key, use }) => use === 'disk' && !key.startsWith('unused')) : [];
-  return disks.filter(({ key, backup = kind === 'qemu' }) => key === 'rootfs' || backup);
+  return disks.filter((volume) => isInBackup(kind, volume));
 }
 
-async function readDataBytes(volume: GuestVolume, storage: GuestStorage): Promise<number | undefined> {
-  if (storage.row?.plugin !== 'zfspool') return undefined;
-  const pool = await readPoolName(storage, 'zfsPools');
-  if (!pool.known) return undefined;
-  return valueOrDefault(await tryQuery(storage.hostShell, zfsDataSizeQuery(`${pool.value}/${getVolumeName(volume)}`)), undefined);
+/** Returns how much data a volume holds, if its storage knows that. */
+export async function readUsedBytes(guest: GuestFacts, storage: GuestStorage, volume: GuestVolume): Promise<number | undefined> {
+  const { row, hostShell } = storage;
+  if (row?.plugin === 'zfspool' || row?.plugin === 'lvmthin') {
+    const pool = await readPoolName(storage, row.plugin === 'zfspool' ? 'zfsPools' : 'thinPools');
+    if (!pool.known) return undefined;
+    const name = getVolumeName(volume);
+    const query =
+      row.plugin === 'zfspool' ? zfsDataSizeQuery(`${pool.value}/${name}`) : thinVolumeUsageQuery(`${pool.value.split('/')[0]}/${name}`);
+    return valueOrDefault(await tryQuery(hostShell, query), undefined);
+  }
+  // The file of a linked clone holds only its changes, but the restored disk is complete.
+  if (volume.cloneOf !== undefined) return undefined;
+  const listed = valueOrDefault(await tryQuery(hostShell, guestVolumesQuery(guest, storage.storage)), []);
+  return listed.find((one) => one.volume === volume.volume)?.usedBytes || undefined;
 }
 
 /**

@@ -5,7 +5,7 @@ import { formatZfsSnapshot, type ZfsSnapshot } from '../../../model/guests/zfs-s
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import { isProxrollSnapshot } from '../clients/guest-snapshots.ts';
-import { zfsReservationQuery, zfsDataSizeQuery, zfsHoldsQuery, zfsSnapshotsQuery, zfsUsedReservationQuery } from '../clients/zfs.ts';
+import { zfsReservationQuery, zfsHoldsQuery, zfsSnapshotsQuery, zfsUsedReservationQuery } from '../clients/zfs.ts';
 import { getVolumeName, readPoolName, type GuestStorage } from './read-pools.ts';
 
 async function queryDatasets<T>(storage: GuestStorage, buildQuery: (dataset: string) => Query<T>): Promise<QueryResult<readonly T[]>> {
@@ -49,13 +49,6 @@ export async function readZfsSnapshotsWithHolds(
       ? snapshot
       : { ...snapshot, holds: valueOrDefault(await tryQuery(hostShell, zfsHoldsQuery(formatZfsSnapshot(snapshot))), []) };
   return Promise.all(snapshots.map(addHolds));
-}
-
-/** Returns the least that a backup has to read. Other types of storage, and what cannot be read, count as empty. */
-export async function readZfsDataBytes(storages: readonly GuestStorage[]): Promise<number> {
-  const backedUp = storages.map((storage) => ({ ...storage, volumes: storage.volumes.filter(({ backup }) => backup !== false) }));
-  const sizes = await Promise.all(backedUp.map((storage) => queryDatasets(storage, zfsDataSizeQuery)));
-  return sizes.flatMap((list) => valueOrDefault(list, [])).reduce((sum, bytes) => sum + bytes, 0);
 }
 
 /** Returns what the guest's thick zvols have written since their last snapshot. Proxmox VE reserves space only for the disks of VMs. */

@@ -41,10 +41,11 @@ test('estimates a backup from the data on ZFS, at 200 MiB per second', async () 
   assert.deepEqual(await plan(turn), { ...completeBackup, usuallyS: 103 });
 });
 
-test('falls back to a backup, without an estimate, if a thin pool has no room for a second snapshot', async () => {
+test('falls back to a backup, with a rough estimate, if a thin pool has no room for a second snapshot', async () => {
   const turn = await createStoredGuest();
   injectFault(turn, poolFaults.isUsedTo('thin', 'pve2', 100));
-  assert.deepEqual(await plan(turn), completeBackup);
+  // The volume has 2 GiB of its pool.
+  assert.deepEqual(await plan(turn), { ...completeBackup, roughlyS: 11 });
   assert.match(getObstacle(await plan(turn, withoutBackup)), /^storage thin on pve2 has no room for a second snapshot/);
 });
 
@@ -54,7 +55,10 @@ test('takes no second snapshot on a volume chain, but ignores the chains of othe
     declareVolumeChain(turn, storage);
     return plan(turn);
   };
-  assert.deepEqual([await planWithChain('files'), await planWithChain('usb')], [completeBackup, { kind: 'snapshot' }]);
+  assert.deepEqual(
+    [await planWithChain('files'), await planWithChain('usb')],
+    [{ ...completeBackup, roughlyS: 11 }, { kind: 'snapshot' }],
+  );
 });
 
 test('takes no second snapshot if the settings of the storages are unknown', async () => {
