@@ -46,7 +46,7 @@ test('damage at a later restart gets the restore of the backup from before the u
   const [first] = listVolumes(program);
   program.config = configure();
   await runLater(program, '--reboot-only');
-  assert.ok((await readStatus(program)).includes(`pct restore NEW_VMID ${first} `));
+  assert.ok((await readStatus(program)).includes(`proxroll rollback 121 --snapshot ${first} `));
   await runLater(program);
   assert.deepEqual(listVolumes(program).slice(0, -1), [first]);
 });
@@ -71,12 +71,13 @@ test('no restore is printed for a backup that has disappeared during the update'
   });
   await program.runs();
   const status = await readStatus(program);
-  assert.doesNotMatch(status, /pct restore|was kept/);
+  assert.doesNotMatch(status, /pct restore|proxroll rollback|was kept/);
   assert.match(status, /its backup is no longer on storage usb/);
 });
 
-test('a restore names the time of its backup, and keeps the copy from starting at boot', async () => {
+test('a restore names the time of its backup, and one to a new VMID keeps the copy from starting at boot', async () => {
   const program = await makeProgram({ updateCommand: { exitCode: 1, forMs: 600_000 } });
+  program.world.node('pve1').files.set('/etc/vzdump.conf', 'exclude-path: /srv\n');
   await program.runs();
   const [, year, month, day, hour, minute] = /(\d{4})_(\d\d)_(\d\d)-(\d\d)_(\d\d)/.exec(listVolumes(program).join()) ?? [];
   const time = `${year}-${month}-${day} ${hour}:${minute} UTC`;
@@ -89,7 +90,7 @@ test('later runs warn of a service that a failed update has lost, and repeat the
   const [first] = listVolumes(program);
   for (let later = 0; later < 4; later++) {
     assert.match(await runLater(program), /has not recovered from its failed update in run \S+ service jellyfin.service is not running/);
-    assert.ok((await readStatus(program)).includes(`pct restore NEW_VMID ${first} `));
+    assert.ok((await readStatus(program)).includes(`proxroll rollback 121 --snapshot ${first} `));
   }
   assert.equal(listVolumes(program)[0], first);
 });

@@ -106,12 +106,12 @@ test('an earlier backup stays after the user has edited its notes', async () => 
   assert.doesNotMatch(program.log, /could not be deleted/);
 });
 
-test('a failed guest gets a restore to a new VMID, and keeps that backup while it fails', async () => {
+test('a failed guest gets the command that restores it, and keeps that backup while it fails', async () => {
   const program = await makeProgram(withUpdate, { inside: { ...inside, updateCommand: { exitCode: 1 } } });
   await program.runs();
   assert.match(
     await readText(program, 'status', '--verbose'),
-    /pct restore NEW_VMID usb:backup\/vzdump-lxc-121-\S+\.tar\.zst --storage zfs /,
+    /proxroll rollback 121 --snapshot usb:backup\/vzdump-lxc-121-\S+\.tar\.zst /,
   );
   await runLater(program);
   assert.equal(listBackups(program).length, 2);
@@ -193,11 +193,12 @@ for (const [what, guest, restore] of [
     /pct restore NEW_VMID \S+ --storage zfs --mp0 local:20,mp=\/data,backup=1 --mp1 '\/srv\/my films,mp=\/films' --rootfs zfs:8$/m,
   ],
 ] as const)
-  test(`the restore of a ${what} returns each disk to its own storage`, async () => {
+  test(`the restore of a ${what} to a new VMID returns each disk to its own storage`, async () => {
     const program = await makeProgram('false, media: { backup: usb, update: update-app }', {
       ...guest,
       inside: { updateCommand: { exitCode: 1 } },
     });
     await program.runs();
-    assert.match((await program.calls(['status', '--verbose'])).out, restore);
+    program.world.guest(121).snapshots = ['mine'];
+    assert.match((await program.calls(['rollback', '121', '--yes'])).err, restore);
   });

@@ -40,10 +40,13 @@ test('a healthy server with a stopped container and a kept snapshot takes at mos
 test('four problems take at most 40 lines, and each keeps its command', async () => {
   const lines = await readLines(await createSiteWithFourProblems());
   assert.ok(lines.length <= 40 && lines.every((line) => line.length <= 80), lines.join('\n'));
-  assert.match(lines.join(' '), /^4 machines need attention\..* sonarr is down after its update .*restore its backup from 03:0\d on 2 Mar/);
+  assert.match(
+    lines.join(' '),
+    /^4 machines need attention\..* sonarr is down after its update .*undo the update and everything else since 03:0\d on 2 Mar/,
+  );
   assert.deepEqual(
     lines.filter((line) => line.startsWith('    ')).map((line) => line.trim()),
-    ['proxroll updates 200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
+    ['proxroll rollback 200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
   );
 });
 

@@ -260,9 +260,9 @@ testTask('Patch all containers and their applications', {
       assert.deepEqual(listOutdatedContainers(world), ['media']);
       assert.equal(isRunningService(world, 121, 'jellyfin.service'), false, 'nothing is restored');
       const backup = world.backups.all.find(({ vmid, owner }) => vmid === 121 && owner === 'proxroll') ?? assert.fail('no backup');
-      assert.match(await reader.type('proxroll status', 6), /restore its backup .* proxroll updates 121/);
+      assert.match(await reader.type('proxroll status', 6), /undo the update .* proxroll rollback 121/);
       const status = await reader.type('proxroll updates 121');
-      assert.ok(status.includes(`pct restore NEW_VMID ${world.backups.getVolid(backup)} --storage local-zfs`), status);
+      assert.ok(status.includes(`proxroll rollback 121 --snapshot ${world.backups.getVolid(backup)}`), status);
       assert.doesNotMatch(status, /--force/);
       assert.deepEqual(
         world.backups.all.filter(({ owner }) => owner === 'user'),

@@ -33,7 +33,7 @@ test('updates shows the problems in its table, and all steps for one machine', a
   );
   assert.match(out, /\(sonarr\) +needs repair[^]*\(docker\) +update failed[^]*\(adguard\) +up to date/);
   const { out: details } = await program.calls(['updates', 'sonarr']);
-  assert.match(details, /needs repair[^]*\n +pct restore NEW_VMID/);
+  assert.match(details, /needs repair[^]*\n +proxroll rollback 200 --snapshot usb:/);
   assert.doesNotMatch(details, /up to date|docker/);
   assert.match((await program.calls(['updates', 'docker', '--json'])).out, /"status": ?"open-problem"[^]*"kind": ?"failure"/);
 });
@@ -60,12 +60,12 @@ test('the problems reach the headline, the filter, the rows and the pages of the
     /4 open problems .* 4 machines need attention .* Needs attention 4 .* sonarr ct 200 on pve1 Needs repair .* Schedules/,
   );
   assert.doesNotMatch(text, /Up to date/);
-  assert.match((await page.get('/machines/guest/200')).body, /<summary>All details and steps<[^]*>pct restore /);
+  assert.match((await page.get('/machines/guest/200')).body, /<summary>All details and steps<[^]*>proxroll rollback 200 --snapshot /);
   assert.match(getPageText((await page.get('/machines/guest/200')).body), /^ Needs repair .*sonarr.service has failed/);
   for (const path of ['/', '/machines/guest/200']) {
     const restricted = getPageText((await page.get(path, 'eve@pve')).body);
     assert.match(restricted, /sonarr needs repair/);
-    assert.doesNotMatch(restricted, /up to date|sonarr.service|pct restore|docker|4 open/i);
+    assert.doesNotMatch(restricted, /up to date|sonarr.service|usb:backup|docker|4 open/i);
   }
 });
 

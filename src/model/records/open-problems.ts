@@ -46,7 +46,7 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   /** True if that copy is a backup which lacks some volumes or paths. */
   readonly isSavePartial?: true;
   /** The copy from before the problem. `snapshot` is its name, unless it is a backup that can only become a new guest. */
-  readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
+  readonly wayBack?: { readonly atMs: number; readonly snapshot?: string; readonly isNewestBackup?: true };
   readonly missingFix?: MissingFix;
 }
 
@@ -157,7 +157,11 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
       savedUntilMs: saved?.retention?.untilMs,
       isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
-      wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: findRollbackName(copy, record) }) },
+      wayBack: copy && {
+        atMs: copy.atMs,
+        ...omitUndefined({ snapshot: findRollbackName(copy, record) }),
+        ...(copy.backup !== undefined && copy === listRollbackCopies(record).at(-1) ? { isNewestBackup: true } : {}),
+      },
     } as const),
   };
 }

@@ -247,7 +247,7 @@ function hasNoRepair({ kind, evidence, steps, facts }: MachineProblem): boolean 
 }
 
 /** A guest with one broken service still does its other work, so going back costs more with each day. */
-function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
+function adviseWayBack(guest: string, { snapshot, atMs, isNewestBackup }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
   const time = formatPastTime(atMs, nowMs);
   const isOld = nowMs - atMs >= lastingMs;
   if (snapshot === undefined)
@@ -259,6 +259,7 @@ function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFac
     };
   return {
     text: `${isOld ? 'try to repair it first. Otherwise, ' : ''}to undo the update and everything else since ${time}, run`,
-    command: String(formatGuestRollbackCommand({ guest, snapshot })),
+    // A backup's name does not fit into a line, and the command asks for it if there is a choice by then.
+    command: String(formatGuestRollbackCommand(isNewestBackup ? { guest } : { guest, snapshot })),
   };
 }

@@ -63,9 +63,10 @@ for (const [title, spec] of [
     assert.deepEqual([guest.up, hasUpdate()], [true, false]);
   });
 
-test('prints the restore of a backup', async () => {
-  const { call } = await patchOvernight('backup: usb', {}, false);
-  assert.match(await call('rollback wiki --yes', 3), /has only a backup.* pct restore NEW_VMID usb:backup\/vzdump-lxc-110-/);
+test('takes a verified update back from its backup', async () => {
+  const { call, hasUpdate } = await patchOvernight('backup: usb', {}, false);
+  assert.match(await call('rollback wiki --yes', 0), /rolled back to its backup from 2026-03-02 03:00 UTC/);
+  assert.equal(hasUpdate(), false);
 });
 
 test('refuses without stopping the guest', async () => {
@@ -78,7 +79,7 @@ test('refuses without stopping the guest', async () => {
   assert.match(await call('rollback wiki --yes --snapshot mine', 3), /has no snapshot mine .*--snapshot proxroll-/);
   assert.match(await call('rollback wiki --yes', 3), /would destroy newer .*pct delsnapshot 110 mine/);
   guest.snapshots = [];
-  assert.match(await call('rollback wiki --yes', 3), /has no snapshot of ct 110/);
+  assert.match(await call('rollback wiki --yes', 3), /has no snapshot or backup of ct 110/);
   await call('hold pve1', 0);
   assert.match(await call('rollback wiki --yes', 3), /its node pve1 is on hold/);
   assert.equal(guest.interruptions.length, stops);

@@ -146,7 +146,7 @@ for (const [command, prompt, message] of [
     undefined,
     /requires an interactive terminal next: .*: proxroll rollback 101 --snapshot before-1 --yes/,
   ],
-  ['rollback 101 --yes --snapshot 1st', undefined, /1st is not the name of a snapshot next: give the name that Proxmox VE shows/],
+  ['rollback 101 --yes --snapshot 1st', undefined, /1st is not the name of a snapshot or backup next: give the name that Proxmox VE shows/],
   ['rollback 101 --yes --snapshot before/1', undefined, /before\/1 is not the name of a snapshot/],
   ['rollback pve2 --yes --snapshot before-1', undefined, /pve2 is a node, and has no snapshots next: leave out --snapshot/],
 ] as const)

@@ -31,7 +31,7 @@ test('status and the metrics show damage with its age and remedy until a refresh
   assert.equal(exit, 6);
   assert.match(
     out.replaceAll(/\s+/g, ' '),
-    /ct 110 \(media\): needs repair, since 2026-03-02 03:\d\d \(3 days\).*media.service is not running.*pct restore/,
+    /ct 110 \(media\): needs repair, since 2026-03-02 03:\d\d \(3 days\).*media.service is not running.*proxroll rollback 110 --snapshot usb:/,
   );
   assert.match((await program.calls(['status', '--json'])).out, /"kind": "damage"/);
   assert.match(

@@ -15,7 +15,7 @@ for (const [what, breaks, expected] of [
       await site.passNights(1);
       assert.equal(starts, count);
     }
-    assert.match(await site.print('status', '--verbose'), /update command .*failed.*pct restore NEW_VMID \S+110-2026_03_02/s);
+    assert.match(await site.print('status', '--verbose'), /update command .*failed.*proxroll rollback 110 --snapshot \S+110-2026_03_02/s);
   });
 
 test('stops reporting why a guest was skipped once it has had a turn, although its command keeps failing', async () => {

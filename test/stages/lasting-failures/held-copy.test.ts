@@ -67,9 +67,9 @@ test('offers a backup only while its storage lists it', async () => {
   backups.discard(backup);
   await site.print('updates', '--refresh');
   const status = await site.print('status', '--verbose');
-  assert.doesNotMatch(status, /pct restore/);
+  assert.doesNotMatch(status, /proxroll rollback|pct restore/);
   assert.match(status, /backup usb:\S+ is gone or corrupt/);
   backups.add(backup);
   await site.print('updates', '--refresh');
-  assert.match(await site.print('status', '--verbose'), /pct restore/);
+  assert.match(await site.print('status', '--verbose'), /proxroll rollback 110 --snapshot usb:/);
 });
