@@ -2,7 +2,7 @@
 import { getMaxBackupAgeMs } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { ClusterState, StorageFacts } from '../../model/cluster/cluster-state.ts';
-import type { BackupMode, BackupVolume } from '../../model/guests/backup.ts';
+import { isInBackup, type BackupMode, type BackupVolume } from '../../model/guests/backup.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume } from '../../model/guests/guest.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { PlannedBackup } from '../../model/plan/step.ts';
@@ -14,11 +14,6 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 
 /** These storages can snapshot every volume. */
 export const pluginsWithSnapshots: readonly string[] = ['lvmthin', 'zfspool', 'rbd'];
-
-/** Source: `mountpoint_backup_enabled` in PVE::LXC::Config, and `get_backup_volumes` in PVE::QemuConfig. */
-export function isInBackup(kind: GuestKind, { key, use, backup }: GuestVolume): boolean {
-  return kind === 'qemu' ? backup !== false : key === 'rootfs' || (use === 'disk' && backup === true);
-}
 
 function listDataVolumes({ volumes }: GuestConfig): readonly GuestVolume[] {
   return volumes.filter(({ key, use }) => (use === 'disk' || use === 'bind-mount') && !key.startsWith('unused'));

@@ -3,22 +3,11 @@
  * those that it has replaced. So it needs room for both, and nothing but the guest's own state may depend on a replaced volume.
  */
 import { getGuestCliTool, type GuestIdentity, type GuestVolume } from '../../model/guests/guest.ts';
-import type { ReplacedVolume, RestoredGuest } from '../../model/guests/guest-restore.ts';
+import type { ReplacedVolume, RestoreConfig, RestoredGuest } from '../../model/guests/guest-restore.ts';
 import { formatZfsSnapshot, type ZfsSnapshot } from '../../model/guests/zfs-snapshot.ts';
 import { formatBytes, formatShortList } from '../../model/text/format.ts';
 import { posixQuote } from '../../model/text/posix-quote.ts';
 import { cmd, joinText, rich, type RichText } from '../../model/text/rich-text.ts';
-
-/** The parts of a guest's configuration that decide about a restore. */
-export interface RestoreConfig {
-  readonly volumes: readonly GuestVolume[];
-  readonly snapshots: readonly string[];
-  readonly isProtected: boolean;
-  readonly hasPendingVolumes: boolean;
-  readonly macs: readonly string[];
-  /** The lines that attach no volume. `args` and `lxc.mount.entry` can still have the path of one. */
-  readonly otherSettings: readonly string[];
-}
 
 export interface RestoreFacts {
   readonly guest: RestoredGuest;

@@ -1,5 +1,5 @@
 /** Types that describe the backups of guests. */
-import type { GuestKind } from './guest.ts';
+import type { GuestKind, GuestVolume } from './guest.ts';
 import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
@@ -48,3 +48,8 @@ export interface BackupListing {
 
 /** The modes of vzdump that leave a guest running. */
 export type BackupMode = 'snapshot' | 'suspend';
+
+/** Source: `mountpoint_backup_enabled` in PVE::LXC::Config, and `get_backup_volumes` in PVE::QemuConfig. */
+export function isInBackup(kind: GuestKind, { key, use, backup }: GuestVolume): boolean {
+  return kind === 'qemu' ? backup !== false : key === 'rootfs' || (use === 'disk' && backup === true);
+}

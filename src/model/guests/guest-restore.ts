@@ -1,9 +1,20 @@
 /** Describes the restore of a guest under its own VMID. `stages/os-patching/rollback/restore-step.ts` says how it works. */
 import { posixQuote } from '../text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
-import { getGuestCliTool, type GuestFacts } from './guest.ts';
+import { getGuestCliTool, type GuestFacts, type GuestVolume } from './guest.ts';
 
 export type RestoredGuest = Pick<GuestFacts, 'kind' | 'vmid' | 'node'>;
+
+/** The parts of a guest's configuration that decide about a restore. */
+export interface RestoreConfig {
+  readonly volumes: readonly GuestVolume[];
+  readonly snapshots: readonly string[];
+  readonly isProtected: boolean;
+  readonly hasPendingVolumes: boolean;
+  readonly macs: readonly string[];
+  /** The lines that attach no volume. `args` and `lxc.mount.entry` can still have the path of one. */
+  readonly otherSettings: readonly string[];
+}
 
 /** A volume that the backup holds. The restore makes a new one for the same key, on the same storage. */
 export interface ReplacedVolume {

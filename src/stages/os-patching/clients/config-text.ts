@@ -1,10 +1,9 @@
 /** Reads and edits a guest's configuration as text, so that a restore keeps every line that proxroll does not understand. */
 import { parseGuestConfig } from '../../../clients/proxmox/guests/guest-config.ts';
 import { getPropertyStringUnnamedValue } from '../../../clients/proxmox/guests/property-string.ts';
-import { isInBackup } from '../../../gates/backups/backup-before-update.ts';
-import type { RestoreConfig } from '../../../gates/rollback/guest-restore.ts';
+import { isInBackup } from '../../../model/guests/backup.ts';
 import type { GuestKind } from '../../../model/guests/guest.ts';
-import type { RestoredResources } from '../../../model/guests/guest-restore.ts';
+import type { RestoreConfig, RestoredResources } from '../../../model/guests/guest-restore.ts';
 
 const volumeKeyPattern = /^(rootfs|(mp|unused|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/;
 

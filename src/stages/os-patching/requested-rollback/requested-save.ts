@@ -8,7 +8,7 @@ import { declinedSave, type RollbackSave } from '../../../model/plan/rollback-sa
 import type { Finding } from '../../../model/run/finding.ts';
 import { adviseOnFailedSave, createRollbackFinding, type GuestRollback } from '../../../model/run/guest-rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
-import { isInBackup } from '../../../gates/backups/backup-before-update.ts';
+import { isInBackup } from '../../../model/guests/backup.ts';
 import { mapQueryResult } from '../../../model/query-result.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
 import { assessRestore } from '../restore/assess-restore.ts';
