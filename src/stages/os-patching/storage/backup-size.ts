@@ -2,7 +2,8 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { thinVolumeUsageQuery } from '../../../clients/linux/thin-pool.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { isInBackup, sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
+import { sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
+import { isInBackup } from '../../../model/guests/backup.ts';
 import { findRootShortage, isOnRootFileSystem } from '../../../gates/backups/root-file-system.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts, GuestVolume } from '../../../model/guests/guest.ts';
