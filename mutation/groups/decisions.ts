@@ -70,6 +70,7 @@ export const decisionsGroup: AreaGroup = {
     'gates/approval/approval-coverage': ['test/model/plan/plan-digest.test.ts'],
     'engine/approval/approved-versions': ['test/cli/approved-versions/versions.test.ts', 'test/cli/approved-versions/disruptions.test.ts'],
     'gates/rollback/rollback-storage': ['test/gates/rollback/save-before-rollback.test.ts'],
+    'gates/backups/root-file-system': ['test/cli/stock-server.test.ts'],
     'gates/storage/kept-snapshots': ['test/stages/os-patching/copies/kept-snapshots.test.ts'],
     'gates/boot-safety/guest-autostart': ['test/cli/start-order.test.ts', 'test/whole-runs/stopped-guests.test.ts'],
     'gates/canaries/guest-failures': ['test/gates/canaries/guest-failures.test.ts'],

@@ -224,6 +224,7 @@ for (const [title, prepare, expected] of refusals)
     const [before, stops] = [site.observe(), site.guest.interruptions.length];
     const refusal = await site.call('rollback 110 --yes', 3);
     assert.match(refusal, expected);
+    assert.match(refusal, /the copy takes up to \S+ GiB of space on .* to restore it as a new guest/);
     assert.match(refusal, /pct restore NEW_VMID usb:backup/);
     assert.deepEqual([site.observe(), site.guest.interruptions.length], [before, stops]);
   });

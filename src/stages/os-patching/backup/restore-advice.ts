@@ -11,6 +11,7 @@ import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { buildRestoreOptions, mountOptionsQuery } from '../clients/container-mounts.ts';
+import { describeCopyRoom } from '../storage/copy-room.ts';
 import { describeCopy, type GuestCopy } from '../../../model/records/guest-copy.ts';
 import { posixQuote, posixQuoteAll } from '../../../model/text/posix-quote.ts';
 import { listHeldCopies } from '../../../model/copies/held-copies.ts';
@@ -92,7 +93,7 @@ export async function describeRestoreAsNewGuest(
   { name: volume, backup }: GuestCopy,
   subject: string,
   ref: Pick<GuestFacts, 'kind' | 'vmid'>,
-  { guests, nodes, ownNode }: ClusterState,
+  { guests, nodes, ownNode, storages }: ClusterState,
   shell: Shell,
 ): Promise<readonly Cause[]> {
   const holder = nodes.find(({ name }) => name === backup?.node);
@@ -114,7 +115,11 @@ export async function describeRestoreAsNewGuest(
   const lacks = leftOut.length === 0 ? '' : `, and the backup lacks ${formatShortList(leftOut)}`;
   const kept = { code: 'copy.kept', copy: volume } as const;
   return [
-    { ...kept, headline: `${subject} was kept`, advice: rich`to restore it as a new guest, run on ${node}: ${restore}` },
+    {
+      ...kept,
+      headline: `${subject} was kept`,
+      advice: rich`${describeCopyRoom(guest, { storages })}; to restore it as a new guest, run on ${node}: ${restore}`,
+    },
     { ...kept, headline: `that backup holds nothing that was written after ${formatZonedDateTime(found.atMs)}` },
     { ...kept, headline: `that copy has the same network address, so never run both at once${lacks}` },
     {
