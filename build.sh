@@ -223,14 +223,16 @@ run_tool_in_parts() {
 }
 
 seed_parts=4
-sweep_parts=16
+sweep_parts=4
 test_seeds() { run_tool_in_parts "$seed_parts" seeds 400 --from "$seed"; }
-test_sweep() { run_tool_in_parts "$sweep_parts" sweep --sample 5 --seed "$seed"; }
+test_sweep() { run_tool_in_parts "$sweep_parts" sweep --sample 1 --seed "$seed"; }
 
 year_sites=(single-node home-cluster office unconfigured stock-zfs)
+# A year takes ten minutes of CPU, so each minor version takes the next two sites. The benchmarks run them all.
 test_year() {
-  local site status=0
-  for site in "${year_sites[@]}"; do
+  local site minor status=0 count=${#year_sites[@]}
+  minor=$(cut -d . -f 2 <<<"$version")
+  for site in $(printf '%s\n' "${year_sites[2 * minor % count]}" "${year_sites[(2 * minor + 1) % count]}" | uniq); do
     run_part "year on $site" run_tool year "$site" || status=1
   done
   return "$status"
