@@ -1,4 +1,5 @@
 /** Simulates the names of a machine's processes. A service or container runs the program of its name, unless the table has another. */
+import { endOfProgramNames } from '../../../src/clients/linux/server-processes.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -10,6 +11,6 @@ export function listPrograms({ services, containers = [] }: SimNode): readonly s
 }
 
 export function printProgramNames(process: SimProcess): number {
-  process.out(...listPrograms(process.node));
+  process.out(...listPrograms(process.node), endOfProgramNames);
   return 0;
 }

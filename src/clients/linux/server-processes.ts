@@ -20,18 +20,21 @@ ${body}
 done`;
 }
 
+/** A program can have any name, so only this last line shows that the list is complete. It is too long to be a name. */
+export const endOfProgramNames = 'end of the programs';
+
 /** Its argument is the root folder. */
 export const runningProgramNamesScript = `cd "$1" || exit
 grep -ahsvxE '${storePattern}' proc/[0-9]*/comm | sort -u
 ${forEachSecretStore('  echo "$name"')}
-exit 0`;
+echo '${endOfProgramNames}'`;
 
 /** The kernel cuts each name to 15 bytes. */
 export const runningProgramNamesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', runningProgramNamesScript, 'programs', '/'),
   (text, source) => {
     const names = nonEmptyLines(text);
-    if (names.length === 0) throw createUnparsableOutputError(source, 'a program', text);
-    return names;
+    if (names.length < 2 || names.at(-1) !== endOfProgramNames) throw createUnparsableOutputError(source, 'a program', text);
+    return names.slice(0, -1);
   },
 );

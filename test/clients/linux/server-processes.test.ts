@@ -54,6 +54,6 @@ for (const tools of ['Debian', 'BusyBox'] as const) {
   });
 }
 
-test('an empty list of programs is no answer', () => {
-  assert.throws(() => parsed(runningProgramNamesQuery, ''), { name: 'UnparsableOutputError' });
+test('a list of programs that is cut short is no answer', () => {
+  assert.throws(() => parsed(runningProgramNamesQuery, 'init\nsshd\n'), { name: 'UnparsableOutputError' });
 });
