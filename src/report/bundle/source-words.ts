@@ -422,77 +422,77 @@ fromMinute fromMs fstab gaps gate gateway gid givenUp gone groupFlags grub guest
 guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
 hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen
 hasFreshLists hasHooks hasIntervals hasKexec hasMessages hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph
-hasOwnEntrypoint hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages
-heldPackages heldUpBy history hold holds holdsKernel holdsRoot home hook hooks hop host hostKey hostKeys how hugepages id
-ignoreWindows inQuorum inUseAtMs includesKernel incomplete index indirect indispensableHosts inherited injection installFailure
-installed installedAtS installedOn installedVersion installs insteadOf interruptsClients ip is isActive isAfterShortWindow
-isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly isComplete isConfiguration isContainer isCorrupt isCounted
-isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade isDynamic
-isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder
-isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal
-isLockedDown isManual isMention isMigratedLive isMoved isNamed isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
-isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged
-isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated
-isRequestQueued isRequested isReserved isResolved isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine
-isSavePartial isSaved isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot
-isStopped isSudoRefusal isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone
-isUnknown isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal
-jumpMs keepDays keeping keepsPin keepsRunning keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots
-kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind
-known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs
-lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs
-lastSyncS lateRestart lead leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
-limits lines link linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login
-longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested
-managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers
-matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop
-mdArrays means members membership memory memoryBytes metadataBytes metadataPercent method microcode migrationNetwork minSize
-minuteOfDay missesWindow missing missingBytes missingDisks missingFiles missingFix missingImages missingInLayout missingSinceMs
-mode model module modules monitors more mountPoint mountPoints mounts movedBytes moves ms mustStayReachable mutedChecks name
-nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs
-needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest news nextConfig nextFirewall
-nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nofailShares nooutHosts
-notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered offers offlineServices
-oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits open openAreas
-openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs osdStates osds osdsByHost osdsUp ourUnits
-out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package
-packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes password patched patchedAtMs
-patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages
-permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan planned plannedGuest
-plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition preconditions present
-preventsSuccess priorities priority probes problem problems process processors program protectedGuests provenBootId proxies proxlb
-proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank
-ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly
-rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges redact redundancy
-redundantVolumes refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions
-rejections rejects release remainingDays remedy remembered removal removals removed replaced replaces replacesRejected
-replica_age_minutes replicas replicated reportUrl repositories repository request requested requiresApproval reservations
-reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons restartRisks restarted restartingUnits
-restarts restore restores restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts role rollback
-rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row rows ruleId rules run runAtMs runOutcome running
-runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled save savedUntilMs
-scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors
-sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set settings settled
-severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy
-silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig
-skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak
-source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS
-startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps stopped
-stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests subState
-subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs
-takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs
-timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes
-totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turnEnd turns type typeCount uid unattended
-uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified
-unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets
-unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages
-unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS
-upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage
-use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid
-vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries
-wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore
-why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs
-zfsPools
+hasOwnEntrypoint hasPendingVolumes hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers
+held heldImages heldPackages heldUpBy history hold holds holdsKernel holdsRoot home hook hooks hop host hostKey hostKeys how
+hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index indirect indispensableHosts inherited injection
+installFailure installed installedAtS installedOn installedVersion installs insteadOf interruptsClients ip is isActive
+isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isCommandOnly isComplete isConfiguration isContainer
+isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade
+isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal
+isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive
+isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold
+isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort
+isPreparing isPresent isPrivileged isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall
+isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved isRestartDue isRestored isRetry isRollback
+isRollbackLockedOut isRoutine isSavePartial isSaved isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault
+isSnapshotInTheWay isStartedByReboot isStopped isSudoRefusal isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew
+isUnattended isUnconfirmed isUndone isUnknown isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut
+isWindows isWithdrawn job journal jumpMs keepDays keeping keepsPin keepsRunning keepsSnapshot kept keptBack keptBackFixes
+keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge
+kernelSeries kernelSeriesDays kernels key kind known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget
+lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastRunAtMs
+lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadDays leadNodeTrial leavesReboot left leftByApproval
+leftMinutes leftOut leftovers level limit limits lines link linkMbit links listed listedAtMs listsFetchedAtMs live loadState
+loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs
+made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
+marksNoFixes master masterAgeS matchers matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs
+mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members membership memory memoryBytes metadataBytes metadataPercent method
+microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingDisks missingFiles missingFix
+missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes
+moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
+needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest
+news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
+nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered
+offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts
+onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs osdStates osds
+osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
+overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes
+password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers
+pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan
+planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition
+preconditions present preventsSuccess priorities priority probes problem problems process processors program protectedGuests
+provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum
+ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
+rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges
+redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls rejectedBefore
+rejectedVersions rejections rejects release remainingDays remedy remembered removal removals removed replaced replaces
+replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request requested requiresApproval
+reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons restartRisks restarted
+restartingUnits restarts restore restores restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts
+role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row rows ruleId rules run runAtMs
+runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled
+save savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections
+selector selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set
+settings settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown
+sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
+skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName
+snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp
+standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn
+step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck
+stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag
+tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
+timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
+topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turnEnd turns type typeCount
+uid unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy
+unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions
+unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
+unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced
+unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
+uplink uptimeMs uptimeS uri url usage use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version
+versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor
+waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web
+weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word
+words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `
