@@ -1,4 +1,4 @@
-/** The package phase of `./build.sh test` runs these tests. Its arguments are an npm prefix with proxroll installed, and the Debian package. */
+/** The package phase of `./build.sh test slow` runs these tests. Its arguments are an npm prefix with proxroll installed, and the Debian package. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

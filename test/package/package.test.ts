@@ -1,4 +1,4 @@
-/** Checks properties of the Debian package that an edit could break unnoticed. `build.sh test` builds and checks the package itself. */
+/** Checks properties of the Debian package that an edit could break unnoticed. `build.sh test slow` builds and checks the package itself. */
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';

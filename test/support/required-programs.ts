@@ -1,4 +1,4 @@
-/** Some tests need external programs. `build.sh test` installs them, while a plain `npm test` skips those tests and says why. */
+/** Some tests need external programs. `build.sh test slow` installs them, while a plain `npm test` skips those tests and says why. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -1,6 +1,6 @@
 /**
  * Injects the faults of `fixed-points.tsv`. Each line has a scenario, a fault, and the time in milliseconds. The points are stored instead
- * of sampled, so that a new scenario or a reworded log does not select other ones. `./build.sh test` runs a part of them, and every
+ * of sampled, so that a new scenario or a reworded log does not select other ones. `./build.sh test slow` runs a part of them, and every
  * line whose fourth column is `regression`.
  */
 import assert from 'node:assert/strict';
