@@ -28,21 +28,22 @@ import { bootGuestSystems } from './systems.ts';
 
 // A run stops if its first two guests fail, so the healthy one comes first.
 const [backedUp, broken, rolledBack, failing] = [100, 110, 120, 130];
-const buildContainer = (name: string): GuestSpec => ({ on: 'pve1', name, kind: 'lxc', storage: 'zfs', memoryBytes: 512 * MiB });
+const buildContainer = (name: string): GuestSpec => ({ on: 'pve1', name, kind: 'lxc', memoryBytes: 512 * MiB });
 const guests = {
   [broken]: buildContainer('till'),
   [rolledBack]: buildContainer('kiosk'),
   [failing]: buildContainer('wiki'),
   [backedUp]: { ...buildContainer('notes'), backup: 'none', backupMs: 1_000, config: { mp0: '/srv/notes,mp=/notes' } },
 } as const;
-const storages = { zfs: { type: 'zfspool', content: 'rootdir' }, usb: { type: 'dir', content: 'backup' } };
+const storages = { usb: { type: 'dir', content: 'backup' } };
 const patch = {
   'type:ct': { snapshot: true },
   till: { snapshot: 'keep' },
   wiki: { update: 'test -e /root/repaired' },
   notes: { snapshot: 'if-possible', backup: 'usb', update: 'while [ -e /root/wait ]; do touch /root/waiting; sleep 1; done' },
 };
-const config = { guests: { default: 'shutdown', patch } };
+// A service that stays down is given until this deadline.
+const config = { guests: { default: 'shutdown', patch }, deadlines: { rejoin: 2 } };
 
 export async function proveProblemsUpgrade(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
   printHeading(`an upgrade from the previous release with open problems, kept copies and a paused run, ${suite}`);
@@ -125,7 +126,8 @@ export async function proveProblemsUpgrade(labRun: LabRun, { deb, suite, previou
   await startNight(4);
   await waitForServiceEnd(cluster);
   expect('the repairs end the problems', await readProblems(), '');
-  expect('after the repairs, only the guest with "snapshot: keep" has snapshots', listSnapshots().join(), /^(till [^ ,]+,?){1,2}$/);
+  const snapshots = listSnapshots().join();
+  expect('after the repairs, only "snapshot: keep" and the saved state leave snapshots', snapshots, /^(till [^ ,]+,){1,2}kiosk \S+-saved$/);
   printSection('journalctl -u proxroll', await cluster.ssh.run(address, 'journalctl -u proxroll --no-pager --output=short'));
   printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
