@@ -137,6 +137,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   zfsReservationQuery: [zfsReservationQuery],
   zfsUsedReservationQuery: [zfsUsedReservationQuery],
   zfsDataSizeQuery: [zfsDataSizeQuery],
+  exclusionFilesQuery: [(word) => restore.exclusionFilesQuery([word])],
   writtenDatabaseFilesQuery: [(word) => writtenDatabaseFilesQuery([word], 5)],
   zfsAvailableQuery: [zfsAvailableQuery],
   zfsHoldsQuery: [zfsHoldsQuery],

@@ -17,6 +17,10 @@ const dayMs = 86_400_000;
 export function simulateFind(process: SimProcess): number {
   const folder = process.argv[1] ?? '';
   if (process.argv.includes(sqliteHeaderScript)) return printWrittenDatabaseFiles(process);
+  if (process.argv.includes('.pxarexclude')) {
+    process.out(...[...process.node.files.keys()].filter((path) => path.endsWith('/.pxarexclude')));
+    return 0;
+  }
   if (process.argv[1] === '/proc' && process.argv.includes('/*')) {
     for (const service of process.node.services) process.out(`/usr/bin/${service.replace(/\.service$/, '')}`);
     return 0;

@@ -1,10 +1,10 @@
 /** The words of proxroll's own messages and parsers, and the field names of its model. `npm run bundle-words` generates this file. */
 
 export const sourceWords: string = `
-/-----begin /-----end /-pve /-truncated /.cache /.exec /.test //p /_npx /active-operations /admin/datastore /admin/gc /admin/prune
-/admin/sync /admin/verify /api /api/auth/login /api/login /api/s /api/self/sites /api/system/reboot /api/v2 /bin /bin/sh /boot
-/boot/efi /boot/firmware /boot/grub /boot/grub/grub.cfg /boot/grub/grubenv /boot/initrd.img /boot/vmlinu /boot/vmlinuz /bot
-/by-uuid /canary /ceph /ceph-daemon /certificate.pem /class /cluster /cluster/backup /cluster/config/qdevice
+/-----begin /-----end /-pve /-truncated /.cache /.exec /.pxarexclude /.test //p /_npx /active-operations /admin/datastore
+/admin/gc /admin/prune /admin/sync /admin/verify /api /api/auth/login /api/login /api/s /api/self/sites /api/system/reboot /api/v2
+/bin /bin/sh /boot /boot/efi /boot/firmware /boot/grub /boot/grub/grub.cfg /boot/grub/grubenv /boot/initrd.img /boot/vmlinu
+/boot/vmlinuz /bot /by-uuid /canary /ceph /ceph-daemon /certificate.pem /class /cluster /cluster/backup /cluster/config/qdevice
 /cluster/firewall/ipset /cluster/ha/resources /cluster/ha/status/manager_status /cluster/options /cluster/resources /cluster/tasks
 /comm /containers/cache /containers/storage /containers/storage/db.sql /containers/storage/libpod /content /dev /dev/disk/by-id
 /dev/disk/by-id/dm-uuid-mpath /dev/disk/by-label /dev/disk/by-partlabel /dev/disk/by-partuuid /dev/disk/by-uuid /dev/hwrng
@@ -280,7 +280,7 @@ prune-backups pruning prw ps psql pub public publickey published pubout purge pu
 puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager
 pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1
 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
-pveversion pwd py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
+pveversion pwd pxarexclude py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
 qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
 qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
 quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise

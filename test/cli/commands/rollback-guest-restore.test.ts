@@ -229,6 +229,17 @@ for (const [title, prepare, expected] of refusals)
     assert.deepEqual([site.observe(), site.guest.interruptions.length], [before, stops]);
   });
 
+test('refuses a container whose backup server leaves data out, or that cannot be asked about it', async () => {
+  const { call, guest, world, observe } = await patchOvernight({}, { storage: 'pbs' });
+  await call('rollback 110 --dry-run', 0);
+  guest.inside?.files.set('/srv/.pxarexclude', 'photos/\n');
+  const before = observe();
+  assert.match(await call('rollback 110 --yes', 3), /its backups lack what \/srv\/\.pxarexclude names.* pct restore NEW_VMID/);
+  assert.deepEqual(observe(), before);
+  world.guests.halt(guest, 'operator');
+  assert.match(await call('rollback 110 --yes', 3), /cannot be searched for \.pxarexclude files.* start it/);
+});
+
 test("advises a new VMID from the start if the backup holds another guest's volume", async () => {
   const { call } = await patchOvernight({ config: { ...bindMount, mp1: 'zfs:subvol-200-disk-0,mp=/b,backup=1,size=1G' } });
   assert.doesNotMatch(await call('status'), /proxroll rollback/);

@@ -38,8 +38,15 @@ function matchAnyPath(patterns: string): readonly string[] {
   return ['(', ...tests.slice(1), ')'];
 }
 
-const searchTimeoutMs = 60_000;
+export const searchTimeoutMs = 60_000;
 const maxFiles = 20;
+
+/** Files vanish during a search. What root cannot enter, such as an unprivileged container's lost+found, no application has written. */
+export function isSearchComplete({ exitCode, stderr }: { readonly exitCode: number; readonly stderr: string }): boolean {
+  const errors = nonEmptyLines(stderr);
+  const hasOnlyGaps = errors.length > 0 && errors.every((line) => /(No such file or directory|Permission denied)$/.test(line));
+  return exitCode === 0 || (exitCode === 1 && hasOnlyGaps);
+}
 
 export function writtenDatabaseFilesQuery(mounts: readonly string[], withinMinutes: number): Query<readonly string[]> {
   const isWritten = ['-type', 'f', '-size', '+0', '-mmin', `-${withinMinutes}`];
@@ -53,10 +60,7 @@ export function writtenDatabaseFilesQuery(mounts: readonly string[], withinMinut
   return rawQuery(command, ({ exitCode, stdout, stderr }, source, fail) => {
     const files = nonEmptyLines(stdout).filter((line) => line.startsWith('/'));
     if (files.length > 0) return files.slice(0, maxFiles).map((path) => toSingleLine(path, 200));
-    // Files vanish during the search. What root cannot enter, such as an unprivileged container's lost+found, no application has written.
-    const errors = nonEmptyLines(stderr);
-    const isComplete = errors.length > 0 && errors.every((line) => /(No such file or directory|Permission denied)$/.test(line));
-    if (exitCode !== 0 && !(exitCode === 1 && isComplete)) throw fail();
+    if (!isSearchComplete({ exitCode, stderr })) throw fail();
     if (stdout.trim() !== '') throw createUnparsableOutputError(source, 'a path', stdout);
     return [];
   });

@@ -9,10 +9,19 @@ import {
   type HostShell,
 } from '../../../clients/core/command.ts';
 import { jsonQuery, lenientNumberSchema, optionalJsonField } from '../../../clients/core/lenient-json.ts';
-import { createUnparsableOutputError, optionalFileQuery, rawQuery, textQuery, type Query } from '../../../clients/core/query.ts';
+import {
+  createUnparsableOutputError,
+  nonEmptyLines,
+  optionalFileQuery,
+  rawQuery,
+  textQuery,
+  type Query,
+} from '../../../clients/core/query.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
 import { getRestorePaths, type RestoredGuest } from '../../../model/guests/guest-restore.ts';
 import { mib } from '../../../model/text/format.ts';
+import { toSingleLine } from '../../../model/text/untrusted-text.ts';
+import { isSearchComplete, searchTimeoutMs } from './database-files.ts';
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { findSetting, listArchivedKeys, listVolumeOptions, parseRestoreConfig } from './config-text.ts';
 
@@ -91,6 +100,17 @@ export function failedWriteQuery(lastS: number): Query<string | undefined> {
     // Like grep, journalctl exits with 1 if nothing matches.
     if (exitCode > 1) throw fail();
     return new RegExp(`${pattern}+`).exec(stdout)?.[0].slice(0, 100);
+  });
+}
+
+/** Lists the `.pxarexclude` files on these file systems of a container. */
+export function exclusionFilesQuery(mountPoints: readonly string[]): Query<readonly string[]> {
+  const search = [...mountPoints.map(assertNotCliOption), '-xdev', '-name', '.pxarexclude'];
+  return rawQuery(readOnlyCommand(searchTimeoutMs, 'find', ...search), (result, source, fail) => {
+    if (!isSearchComplete(result)) throw fail();
+    const paths = nonEmptyLines(result.stdout);
+    if (paths.some((path) => !path.endsWith('/.pxarexclude'))) throw createUnparsableOutputError(source, 'a path', result.stdout);
+    return paths.slice(0, 20).map((path) => toSingleLine(path, 200));
   });
 }
 

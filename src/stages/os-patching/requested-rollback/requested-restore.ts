@@ -21,7 +21,8 @@ import { formatList } from '../../../model/text/format.ts';
 import { joinText, rich } from '../../../model/text/rich-text.ts';
 import type { StateStore } from '../../../ports/store.ts';
 import { describeRestoreAsNewGuest } from '../backup/restore-advice.ts';
-import { assessRestore, type PossibleRestore } from '../restore/assess-restore.ts';
+import { assessRestore, type PossibleRestore, type RestoreAssessment } from '../restore/assess-restore.ts';
+import { findExclusionFiles } from '../restore/exclusion-files.ts';
 
 /** That turn may have relied on the owner's backup, which the record forgets, or on that of an earlier turn. */
 export async function readBackupOfLastTurn(store: StateStore, record: MachineRecord | undefined): Promise<RollbackSnapshot | undefined> {
@@ -42,11 +43,7 @@ export async function resolveRestore(
   runtime: Runtime,
 ): Promise<GuestRollback | Finding> {
   const { title } = rollback;
-  const excludedPaths = await readExcludedPaths(runtime.ports.store, copy.run, title);
-  const assessment =
-    excludedPaths === undefined
-      ? await assessRestore(guest, copy.name, cluster, runtime)
-      : ({ kind: 'refused', ...createExcludedPathsRefusal(excludedPaths) } as const);
+  const assessment = await assessBeforeShutdown(title, copy, guest, cluster, runtime);
   if (assessment.kind === 'possible') return { ...rollback, snapshotAtMs: assessment.atMs };
   const remedy = assessment.kind === 'unknown' ? 'check that storage' : assessment.remedy;
   const retry = remedy === undefined ? [] : [rich`${remedy}; then: ${formatGuestRollbackCommand(toGuestRollbackRequest(rollback))}`];
@@ -58,6 +55,21 @@ export async function resolveRestore(
     assessment.why,
     ways.length === 0 ? 'use one of your own snapshots or backups in Proxmox VE' : joinText(ways, '; '),
   );
+}
+
+/** Adds the checks that are made only once, because they need the update's run or the running guest. */
+async function assessBeforeShutdown(
+  title: string,
+  copy: RollbackSnapshot,
+  guest: GuestFacts,
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<RestoreAssessment> {
+  const excludedPaths = await readExcludedPaths(runtime.ports.store, copy.run, title);
+  if (excludedPaths !== undefined) return { kind: 'refused', ...createExcludedPathsRefusal(excludedPaths) };
+  const assessment = await assessRestore(guest, copy.name, cluster, runtime);
+  const refusal = assessment.kind === 'possible' ? await findExclusionFiles(guest, copy.name, assessment, cluster, runtime) : undefined;
+  return refusal === undefined ? assessment : { kind: 'refused', ...refusal };
 }
 
 /** vzdump.conf may have been edited since the backup. */
