@@ -130,14 +130,19 @@ export function findNewest(backups: readonly BackupVolume[]): BackupVolume | und
 /** The clocks of two nodes may differ this much. A backup from further in the future has an unknown age. */
 const maxClockLeadMs = 5 * 60_000;
 
-/** Returns the guest's newest backup if it is younger than `backups.newest`, or than a day if that is not set. */
+/**
+ * Returns the guest's newest backup if it is younger than `backups.newest`, or than a day if that is not set.
+ *
+ * @param lastTurnAtMs - A backup from before the guest's last turn never counts, because going back to it would undo that turn too.
+ */
 export function findRecentBackup(
   guest: GuestFacts,
   existing: readonly BackupVolume[],
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
   config: Pick<Config, 'backups'>,
+  lastTurnAtMs = -Infinity,
 ): BackupVolume | undefined {
-  const intact = existing.filter(({ isCorrupt }) => isCorrupt !== true);
+  const intact = existing.filter(({ isCorrupt, atMs }) => isCorrupt !== true && atMs >= lastTurnAtMs);
   const newest = findNewest(intact.filter(({ kind, atMs }) => kind === guest.kind && atMs <= takenAtMs + maxClockLeadMs));
   if (newest === undefined) return undefined;
   const backupListings = [{ storage: '', backups: knownValue([newest]) }];

@@ -240,6 +240,26 @@ test('refuses a container whose backup server leaves data out, or that cannot be
   assert.match(await call('rollback 110 --yes', 3), /cannot be searched for \.pxarexclude files.* start it/);
 });
 
+test('the next update gets a backup of its own, so that its rollback undoes nothing else', async () => {
+  const { site, guest, call, observe } = await patchOvernight({}, { breaks: false });
+  publishPackages(guest.inside ?? assert.fail('no system'), [{ name: 'films', from: '1', to: '2' }]);
+  site.breakAtNextUpgrade(110);
+  await call('run 110 --now --yes');
+  await call('rollback 110 --yes', 0);
+  assert.deepEqual([observe().hasUpdate, guest.inside?.apt.installed.get('films') === '2'], [true, false]);
+});
+
+test('an update right after a restore can be taken back too', async () => {
+  const { site, call, observe } = await patchOvernight();
+  await call('rollback 110 --yes', 0);
+  await call('reject --lift --machine 110', 0);
+  site.breakAtNextUpgrade(110);
+  await call('run 110 --now --yes');
+  assert.equal(observe().hasUpdate, true);
+  await call('rollback 110 --yes', 0);
+  assert.equal(observe().hasUpdate, false);
+});
+
 test("advises a new VMID from the start if the backup holds another guest's volume", async () => {
   const { call } = await patchOvernight({ config: { ...bindMount, mp1: 'zfs:subvol-200-disk-0,mp=/b,backup=1,size=1G' } });
   assert.doesNotMatch(await call('status'), /proxroll rollback/);

@@ -28,6 +28,7 @@ import { BackupFailedError, getPlannedBackup, readGuestOnNode, type GuestOnNode 
 import { hasNodeRebootedDuringStep } from '../copies/backup-locks.ts';
 import { deleteUnusedBackups } from '../copies/earlier-backups.ts';
 import { isBackupSnapshotRefused } from './plan-backup.ts';
+import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { readTrackedJobs } from '../../../engine/backup-jobs/backup-job-gate.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import {
@@ -79,8 +80,9 @@ async function findRecent(
   context: RunContext,
 ): Promise<BackupVolume | undefined> {
   const [{ config, ports }, { nodes, mayHaveBackupJobs }] = [context.runtime, context.getClusterState()];
+  const lastTurnAtMs = (await readRecordBeforeRun(step.node, context))?.lastTurn?.atMs;
   const findAmong = (backups: readonly BackupVolume[]): BackupVolume | undefined =>
-    findRecentBackup(guest, omitSavedStates(backups), { nodes, takenAtMs: ports.clock.now() }, config);
+    findRecentBackup(guest, omitSavedStates(backups), { nodes, takenAtMs: ports.clock.now() }, config, lastTurnAtMs);
   const recent = findAmong(existing);
   if (recent === undefined || guest.kind !== 'lxc' || mayHaveBackupJobs !== true) return recent;
   const [jobs, { storage }] = [await readTrackedJobs(context), getPlannedBackup(step)];

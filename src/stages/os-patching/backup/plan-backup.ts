@@ -66,12 +66,23 @@ export async function planBackup(
     return backup;
   const existing = await queryBackups(guest, storage, cluster, ports);
   if (!existing.known) return unreadable(existing.why);
-  if (findRecentBackup(guest, omitSavedStates(existing.value), cluster, config) !== undefined) return backup;
+  if (await hasRecentBackup(guest, existing.value, cluster, runtime)) return backup;
   // The step can make room by deleting proxroll's own backup.
   const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
   return (
     findBackupSpaceShortage(row, existing.value, reserveBytes) ?? rootShortage ?? findProtectionShortage(row, guest.kind, foreign) ?? backup
   );
+}
+
+/** Predicts whether the guest's turn can do without a new backup. */
+export async function hasRecentBackup(
+  guest: GuestFacts,
+  existing: readonly BackupVolume[],
+  cluster: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<boolean> {
+  const record = (await readMachineRecords(ports.store)).find((one) => one.guest?.vmid === guest.vmid && one.isGone !== true);
+  return findRecentBackup(guest, omitSavedStates(existing), cluster, config, record?.lastTurn?.atMs) !== undefined;
 }
 
 /** Only the backup of a container takes a snapshot on the guest's storage. */

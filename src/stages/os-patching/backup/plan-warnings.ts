@@ -2,7 +2,7 @@
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import { findNewest, findRecentBackup, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
+import { findNewest, hasAmpleBackupSpace, sumBackedUpBytes } from '../../../gates/backups/backup-before-update.ts';
 import { findCopyPileUp } from '../copies/retention-policy.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -12,7 +12,7 @@ import { findMachineRecord } from '../../../model/records/machine-record.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { Finding } from '../../../model/run/finding.ts';
 import { formatBytes, mib } from '../../../model/text/format.ts';
-import { queryBackups } from './plan-backup.ts';
+import { hasRecentBackup, queryBackups } from './plan-backup.ts';
 import { checkTemporarySpace } from './temporary-space.ts';
 import { listExclusionWarnings } from './exclusion-warnings.ts';
 
@@ -96,7 +96,7 @@ async function checkTarget(
   for (const guest of guests) {
     // An unreadable listing counts as an empty one. The guest's own turn reports it.
     const existing = valueOrDefault(await queryBackups(guest, storage, cluster, ports), []);
-    if (findRecentBackup(guest, existing, cluster, config) !== undefined) continue;
+    if (await hasRecentBackup(guest, existing, cluster, { ports, config })) continue;
     // Proxmox Backup Server stores only what has changed, but lists the full size.
     if (plugin !== 'pbs' || existing.length === 0) neededBytes += findNewest(existing)?.bytes ?? sumBackedUpBytes(guest);
   }
