@@ -354,13 +354,17 @@ begin_testing() {
   fi
   # Two runs would overwrite each other's logs. The phases inherit the lock, so it lasts until those of a killed run have stopped.
   mkdir -p "$logs"
+  if ((EUID != 0)) && [[ -n $(find "$logs/.." -maxdepth 2 -user root ! -writable -print -quit) ]]; then
+    print_line "a run as root has left files in build; as root: chown -R $EUID $(printf %q "$PWD/build")" >&2
+    exit 2
+  fi
   exec 9>"$logs/lock"
   flock --nonblock 9 || { print_line 'waiting for another run of the tests in this folder' && flock 9; }
   rm -f "$logs"/*.{log,result}
   PROXROLL_PASSED_PARTS=$(realpath "$logs/passed")
   export PROXROLL_PASSED_PARTS
   $is_repeat || : >"$PROXROLL_PASSED_PARTS"
-  print_line "$1" >"$logs/tier"
+  print_line "$1 $EUID" >"$logs/tier"
   print_line "the output of each phase is in $logs"
   start_in_background progress report_progress
 }
@@ -462,8 +466,12 @@ repeat_failed() {
     print_line 'no tests have run in this folder yet; start with: ./build.sh test' >&2
     exit 2
   fi
-  is_repeat=true
-  run_tier "$(<"$logs/tier")"
+  local tier user
+  read -r tier user <"$logs/tier"
+  # Some tests skip without root, so another user's passes do not count.
+  ((user != EUID)) || is_repeat=true
+  print_line "the last run was of the tier \"$tier\""
+  run_tier "$tier"
 }
 
 # Prints the result of each phase and the totals, and fails if a phase did.

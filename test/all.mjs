@@ -9,6 +9,7 @@ const { readTestFiles, root, warnOfStaleDurations } = await import('./runner/dur
 const { runTestGroups } = await import('./runner/processes.ts');
 const { balanceGroups, countShortGroups, isInQuickTier, isWithinPath, mayReadManual, releaseOnlyPaths } =
   await import('./runner/selection.ts');
+const { extendSelection } = await import('./runner/passed-parts.ts');
 const { runsAllTestCases } = await import('./runner/test-sampling.ts');
 const { parseToolArgs, runIfEntryPoint, ToolUsageError } = await import('./tools/tool-cli.ts');
 
@@ -23,7 +24,9 @@ await runIfEntryPoint(import.meta.url, runTests);
 async function runTests(args) {
   const options = { quick: { type: 'boolean' }, slow: { type: 'boolean' } };
   const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
-  const files = selectFiles(values, positionals);
+  const allFiles = readTestFiles();
+  const selected = extendSelection(selectFiles(allFiles, values, positionals).map(({ path }) => path));
+  const files = allFiles.filter(({ path }) => selected.has(path));
   // In the slow tier, one more process uses the time in which the others wait for real programs. In `test all`, other phases do.
   const processes = availableParallelism() + (values.slow ? 1 : 0);
   const hasPassed = await runTestGroups(groupFiles(files, processes), processes);
@@ -31,8 +34,7 @@ async function runTests(args) {
   return hasPassed ? 0 : 1;
 }
 
-function selectFiles({ quick, slow }, paths) {
-  const files = readTestFiles();
+function selectFiles(files, { quick, slow }, paths) {
   if (!quick && !slow && paths.length === 0) return files.filter(({ path }) => runsAllTestCases || !releaseOnlyPaths.includes(path));
   const filters = paths.map((path) => relative(root, resolve(root, path)));
   const unmatched = paths.filter((_path, at) => !files.some((file) => isWithinPath(file, filters[at])));

@@ -37,7 +37,10 @@ interface GroupResult {
 export async function runTestGroups(files: readonly GroupedFiles[], concurrency: number): Promise<boolean> {
   rmSync(groupsFolder, { recursive: true, force: true });
   mkdirSync(groupsFolder, { recursive: true });
-  const groups = skipPassedParts(describeGroups(files), ({ name }) => name).filter(({ paths }) => paths.length > 0);
+  const allGroups = describeGroups(files);
+  const due = skipPassedParts(allGroups, ({ name }) => name);
+  recordPassedFiles(allGroups.flatMap((group) => (due.includes(group) ? [] : group.paths)));
+  const groups = due.filter(({ paths }) => paths.length > 0);
   for (const group of groups) writeGroupProgram(group);
   const queue = groups.values();
   const results: GroupResult[] = [];
@@ -48,6 +51,11 @@ export async function runTestGroups(files: readonly GroupedFiles[], concurrency:
   );
   console.log(mergeSummaries(results.flatMap(({ summary }) => summary)).join('\n'));
   return results.every(({ hasPassed }) => hasPassed);
+}
+
+/** The golden logs are shared between the groups, and record their passes one by one. */
+function recordPassedFiles(paths: readonly string[]): void {
+  for (const path of paths) if (path !== goldenLogsPath) recordPassedPart(path);
 }
 
 function describeGroups(groups: readonly GroupedFiles[]): readonly TestGroup[] {
@@ -87,9 +95,12 @@ async function runGroup({ name, program, durationsFile }: TestGroup): Promise<Gr
     console.log(line);
   });
   const [exitCode, signal] = await once(child, 'close');
-  // The golden logs are shared between the groups, and record their passes one by one.
-  for (const path of listPassedFiles(results, exitCode === 0)) if (path !== goldenLogsPath) recordPassedPart(path);
-  if (existsSync(durationsFile)) return { hasPassed: exitCode === 0 && recordPass(name), summary };
+  if (existsSync(durationsFile)) {
+    const hasPassed = exitCode === 0 && recordPass(name);
+    // Without totals, an uncaught error has ended the group, and any file may be its cause.
+    if (summary.length > 0) recordPassedFiles(listPassedFiles(results, hasPassed));
+    return { hasPassed, summary };
+  }
   const failure = `✖ ${name} ended before its last test, with ${signal ?? `exit code ${exitCode}`}`;
   return { hasPassed: false, summary: [...summary, 'ℹ fail 1', '✖ failing tests:', failure] };
 }

@@ -129,6 +129,19 @@ test('test failed repeats only the files and phases that have not passed, also a
   assert.deepEqual(start({ TIER: 'failed' }).result, { passed: true, ran: ['types'] });
 });
 
+test('test failed repeats a file that has changed its tier, or that shares a group with a late error', (t) => {
+  const { start, write } = createCheckout(t);
+  write('test/c.test.ts', testFile('c'));
+  assert.equal(start({ TIER: 'quick', FAIL_IN: 'c' }).result.passed, false);
+  write('test/runner/durations.json', '{ "test/a.test.ts": 900, "test/b.test.ts": 900, "test/c.test.ts": 900 }');
+  assert.deepEqual(start({ TIER: 'failed', FAIL_IN: 'c' }).result, { passed: false, ran: ['c'] });
+
+  write('test/runner/durations.json', '{ "test/a.test.ts": 0.1, "test/b.test.ts": 4, "test/c.test.ts": 0.1 }');
+  write('test/a.test.ts', `${testFile('a')} test('late', () => void setTimeout(() => { throw new Error('late'); }, 100));`);
+  assert.equal(start({ TIER: 'quick', FAIL_IN: 'c' }).result.passed, false);
+  assert.equal(start({ TIER: 'failed' }).result.passed, false);
+});
+
 test('test failed does not repeat what test all has skipped', (t) => {
   const { start, write } = createCheckout(t);
   for (const _sitting of [1, 2]) assert.equal(start({ FAIL_IN: 'sweep 1/2' }).result.passed, false);
