@@ -304,7 +304,7 @@ export const proofCatalog = {
     summary: 'two named schedules on the real timer, one due while the other reboots the node, after an upgrade from the previous release',
     variants: [['trixie', '--nodes', '1']],
     cost: { minutes: 3 },
-    guards: ['src/engine/schedules'],
+    everyRelease: [['trixie', '--nodes', '1']],
   },
   calendar: {
     usage: 'DEB [--previous DEB]',

@@ -32,14 +32,26 @@ export function findChangedCode(changes: readonly FileChange[]): readonly string
 }
 
 function listDeclarations(path: string, text: string): readonly string[] {
-  if (!path.endsWith('.ts')) return text === '' ? [] : [text];
-  // Unused declarations and imports would be dropped, and names changed, if the output had a module format.
-  const { code } = transformSync(text, { loader: 'ts', legalComments: 'none' });
-  return code
-    .replace(/^(import\b[^;]*|export (\{[^}]*\}|\*)[^;]*);\n/gm, '')
-    .replace(/^export /gm, '')
-    .split(/^(?=(?:async )?(?:function|class|const|let)\b)/m)
-    .filter((declaration) => declaration !== '');
+  if (!/\.(ts|mjs)$/.test(path)) return text === '' ? [] : [text];
+  // Unused declarations would be dropped, and names changed, if the output had a module format.
+  const { code } = transformSync(text, { loader: 'ts' });
+  const importPattern = /^(import\b[^;]*|export (\{[^}]*\}|\*)[^;]*);\n/gm;
+  const aliases = (code.match(importPattern) ?? []).flatMap((statement) => statement.match(/\w+ as \w+/g) ?? []);
+  const declarations = code
+    .replace(importPattern, '')
+    .replace(/^export (?=(async|function|class|const|let) )/gm, '')
+    .split(/^(?=(?:async )?(?:function|class|const|let)\b)/m);
+  return [...aliases, ...declarations.map(removeComments)].filter((declaration) => declaration !== '');
+}
+
+/** A piece that was cut out of a script in a template is no valid code, and stays as it is. */
+function removeComments(declaration: string): string {
+  try {
+    return transformSync(declaration, { minifyWhitespace: true, legalComments: 'none' }).code;
+  } catch (error) {
+    if (error instanceof Error && 'errors' in error) return declaration;
+    throw error;
+  }
 }
 
 /**

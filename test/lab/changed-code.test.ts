@@ -15,6 +15,8 @@ const cases: readonly (readonly [title: string, after: Readonly<Record<string, s
   ['another import path', { 'a.ts': original.replace("'nodes'", "'cluster'") }, []],
   ['a function that moves to a new file', { 'a.ts': limit, 'b.ts': `import { drain, halt } from 'nodes';\nexport ${stop}` }, []],
   ['a comment and a type', { 'a.ts': original.replace('function stop(id: number)', '/** Stops it. */\nfunction stop(id: Id)') }, []],
+  ['a comment among arguments', { 'a.ts': original.replace('halt(id)', 'halt(\n// This is its VMID.\nid,\n)') }, []],
+  ['another function under the same name', { 'a.ts': original.replace('drain, halt', 'drain, kill as halt') }, ['a.ts']],
   ['another value', { 'a.ts': original.replace('3', '4') }, ['a.ts']],
   ['two swapped statements', { 'a.ts': original.replace('drain(id);\n  halt(id)', 'halt(id);\n  drain(id)') }, ['a.ts']],
   ['a file that is moved and edited', { 'b.ts': original.replace('3', '4') }, ['a.ts', 'b.ts']],
