@@ -141,12 +141,14 @@ test('a downgrade hands only ended runs to a release that reads an earlier versi
       versions: [...new Set(text.match(/(?<=^\{"v":)\d+/gm)?.map(Number))],
     };
   };
-  assert.deepEqual(replaceWith('0.6.0'), { warns: true, versions: [4] });
-  assert.deepEqual(replaceWith('0.7.0'), { warns: true, versions: [4] });
-  assert.deepEqual(replaceWith('0.8.0'), { warns: true, versions: [4] });
+  assert.deepEqual(replaceWith('0.6.0'), { warns: true, versions: [5] });
+  assert.deepEqual(replaceWith('0.7.0'), { warns: true, versions: [5] });
+  assert.deepEqual(replaceWith('0.8.0'), { warns: true, versions: [5] });
+  assert.deepEqual(replaceWith('0.9.0'), { warns: true, versions: [5] });
   await runCommand(program, 'undrain pve2');
   assert.deepEqual(replaceWith('0.6.0'), { warns: false, versions: [1] });
   assert.deepEqual(replaceWith('0.7.0'), { warns: false, versions: [2] });
   assert.deepEqual(replaceWith('0.8.0'), { warns: false, versions: [3] });
-  assert.deepEqual(replaceWith('0.10.0'), { warns: false, versions: [4] });
+  assert.deepEqual(replaceWith('0.9.0'), { warns: false, versions: [4] });
+  assert.deepEqual(replaceWith('0.10.0'), { warns: false, versions: [5] });
 });
