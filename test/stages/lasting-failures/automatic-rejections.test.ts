@@ -139,8 +139,9 @@ test('does not repeat an update that was rolled back by hand, also after a furth
   await clock.drive(world.execute(world.node('pve1'), ['pct', 'rollback', '110', world.guest(110).snapshots[0] ?? '']));
   await clock.drive(world.execute(world.node('pve1'), ['pct', 'start', '110']));
   await clock.pass(600_000);
-  assert.match((await site.passNights(1)).join(), /^110 libexpat1(, 110 libxml2)?$/);
-  assert.deepEqual(site.listRejections(), ['110 app']);
+  // The whole update was taken back by a person, so only what came after its damage returns.
+  assert.deepEqual(await site.passNights(1), ['110 libxml2']);
+  assert.deepEqual(site.listRejections(), ['110 app', '110 libexpat1']);
 });
 
 test('ends the rejections of a guest that was repaired with the update installed', async () => {
