@@ -55,10 +55,7 @@ test('takes no second snapshot on a volume chain, but ignores the chains of othe
     declareVolumeChain(turn, storage);
     return plan(turn);
   };
-  assert.deepEqual(
-    [await planWithChain('files'), await planWithChain('usb')],
-    [{ ...completeBackup, roughlyS: 11 }, { kind: 'snapshot' }],
-  );
+  assert.deepEqual([await planWithChain('files'), await planWithChain('usb')], [{ ...completeBackup, roughlyS: 11 }, { kind: 'snapshot' }]);
 });
 
 test('takes no second snapshot if the settings of the storages are unknown', async () => {
