@@ -139,6 +139,8 @@ export async function removeBackupLeftovers(
     await removeFinishedGuestJob(lastRepair);
     return lastRepair.job.kind === 'working' ? isRepairing : undefined;
   }
+  // The repair is a task of the guest too.
+  if (lastRepair.job.kind === 'working') return isRepairing;
   const task = await findCompetingTask(node, guest.vmid, context);
   if (task !== undefined) return { yes: false, evidence: `task ${task.type} is running on ${task.node}, and may be using the guest` };
   const tool = await readGuestJob(step, context);
