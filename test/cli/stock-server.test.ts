@@ -145,7 +145,7 @@ test('a person hears beforehand how long the save of a container on LVM-thin may
   await site.passNights();
   assert.match(
     unwrap(await print('rollback', 'films', '--dry-run')),
-    /down for that whole backup, which may take 4 min 16 s on a fast storage/,
+    /down for that whole backup, which may take 4 min 16 s on a quick storage/,
   );
   fillLocal(60 * gib);
   await site.program.clock.pass(60_000);

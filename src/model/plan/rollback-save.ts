@@ -34,7 +34,7 @@ export function describeSaveDuration(save: RollbackSave, limitMs: number): reado
   const { usuallyS, roughlyS } = save;
   const times = [
     ...(usuallyS === undefined ? [] : [`takes at least ${formatDuration(usuallyS * 1000)}`]),
-    ...(roughlyS === undefined ? [] : [`may take ${formatDuration(roughlyS * 1000)} on a fast storage`]),
+    ...(roughlyS === undefined ? [] : [`may take ${formatDuration(roughlyS * 1000)} on a quick storage`]),
     `is given up after ${formatDuration(limitMs)}`,
   ];
   return [`is down for that whole backup, which ${formatList(times)}`];
