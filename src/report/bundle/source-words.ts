@@ -146,12 +146,12 @@ executing exist exists exit exitcode exited expand expands expect expected expec
 exporter-flag exporter_build_info exporters exposes exposure.json ext4 extendedkeyusage extension extensions external extfile
 extra extra-time extractconfig f f1 f3 f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed
 failed-elsewhere failed-kernel failed-later failed-service failed-starts failed-unchanged failed-units failedunits failing fails
-failsafe failure failures fall fallback fallen falls false far fast faster fat fault faults fdb feature features fedora fell
-fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures file file-server filename
-files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter
-find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing fired firewall firing
-firmware firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag
-flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
+failsafe failure failures fall fallback fallen falls false far faster fat fault faults fdb feature features fedora fell fell-back
+fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures file file-server filename files
+files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill filled fills filter find
+findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing fired firewall firing firmware
+firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags
+flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
 force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
 foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth fragmentpath free free-space
 freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully
