@@ -114,13 +114,13 @@ test("returns a verified guest to the owner's backup on which its turn has relie
   assert.equal(observe().hasUpdate, false);
 });
 
-test('undoes both updates if the second has relied on the backup of the first', async () => {
+test('undoes only the second of two sound updates on one day', async () => {
   const { guest, call, observe } = await patchOvernight({}, { breaks: false });
   assert.ok(guest.inside);
   publishPackages(guest.inside, [{ name: 'nginx', from: '1', to: '2' }]);
   await call('run 110 --now --yes', 0);
-  assert.match(await call('rollback 110 --yes', 0), /from before its last 2 runs/);
-  assert.equal(observe().hasUpdate, false);
+  assert.match(await call('rollback 110 --yes', 0), /from before its last update/);
+  assert.equal(observe().hasUpdate, true);
 });
 
 for (const option of ['', ' --no-save'])
