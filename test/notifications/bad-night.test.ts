@@ -148,7 +148,7 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
   assert.match(result.push, /^wiki was rolled back and works \(/);
   assert.match(result.mail, /That update is a security fix, which later runs leave out for now\. .* a weekly reminder/);
   assert.doesNotMatch(result.mail, /needs nothing from you/);
-  assert.deepEqual([result.message.severity, ...listPriorities(result.message)], ['error', 2, 2, true, 4096]);
+  assert.deepEqual([result.message.severity, ...listPriorities(result.message)], ['error', 2, 2, true, undefined]);
   await site.program.clock.pass(7 * 86_400_000);
   await site.program.calls(['updates', '--refresh']);
   const reminder = readLastMessage(site);
@@ -157,7 +157,7 @@ test('a guest that works again wakes nobody, and its reminder gives the loss as 
     /^wiki was rolled back and works, but lacks security fixes \(reminder after 7 days\)[^]* from 03:00 to 03:0\d on 2 Mar were /,
   );
   assert.match(reminder.mail, /A security fix has been missing since 2 Mar\.[^]*proxroll reject --lift --machine 104/);
-  assert.deepEqual(listPriorities(reminder.message), [3, 5, true, 4096]);
+  assert.deepEqual(listPriorities(reminder.message), [3, 5, true, undefined]);
 });
 
 test('a guest that is still down heads a later result with its way back, but does not ring again', async () => {

@@ -38,7 +38,7 @@ const limits = {
 /** Discord shows this colour next to the message, and expects it as an RGB integer. */
 const colours: Readonly<Record<NotificationSeverity, number>> = { info: 0x2e86de, warning: 0xe67e22, error: 0xe74c3c };
 
-/** This flag delivers a message without a notification sound. */
+/** This flag suppresses the push and desktop notifications altogether, and not only their sound, so a warning never has it. */
 const suppressNotifications = 1 << 12;
 
 /**
@@ -52,7 +52,7 @@ export function buildDiscordRequest({ url }: DiscordReceiver, message: Notificat
     allowed_mentions: { parse: [] },
     embeds: [buildEmbed(message)],
     ...(links.length === 0 ? {} : { components: [{ type: actionRow, components: links.slice(0, limits.buttons).map(buildButton) }] }),
-    ...(isSilentNotification(message) ? { flags: suppressNotifications } : {}),
+    ...(message.severity === 'info' && isSilentNotification(message) ? { flags: suppressNotifications } : {}),
   };
   const address = new URL(url);
   address.searchParams.set('wait', 'true');
