@@ -1,4 +1,4 @@
-/** Builds the notifications about missing security fixes, and about new guests that nothing patches. */
+/** Builds the notifications about missing security fixes, and about guests that nothing patches. */
 import type { ExposureCause, ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 import type { InventoryRow } from '../model/inventory/inventory.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
@@ -10,16 +10,19 @@ import { getShortName } from '../report/status/problem-text.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import type { ExposureGroup, ExposureNews } from './exposure-news.ts';
 import { addNotificationFact } from './message-facts.ts';
+import { groupBy } from './plain/sentences.ts';
 
 type Origin = Pick<NotificationMessage, 'cluster' | 'host' | 'atMs'>;
 
 export interface ExposureReport extends Pick<ExposureNews, 'groups' | 'ended'> {
   readonly newGuests: readonly InventoryRow[];
+  readonly droppedGuests?: readonly InventoryRow[];
 }
 
 const maxNamesInHeadline = 3;
 
-export function buildExposureNotifications(origin: Origin, { groups, ended, newGuests }: ExposureReport): readonly NotificationMessage[] {
+export function buildExposureNotifications(origin: Origin, report: ExposureReport): readonly NotificationMessage[] {
+  const { groups, ended, newGuests, droppedGuests = [] } = report;
   return [
     ...(ended.length === 0
       ? []
@@ -30,14 +33,8 @@ export function buildExposureNotifications(origin: Origin, { groups, ended, newG
           ),
         ]),
     ...groups.map((group) => describeGroup(origin, group)),
-    ...(newGuests.length === 0
-      ? []
-      : [
-          describeNewGuests(
-            origin,
-            newGuests.map(({ title }) => title),
-          ),
-        ]),
+    ...describeUnpatchedGuests(origin, newGuests, 'is new, and is not patched', 'are new, and are not patched'),
+    ...describeUnpatchedGuests(origin, droppedGuests, 'is no longer patched', 'are no longer patched'),
   ];
 }
 
@@ -123,15 +120,38 @@ function describeEnd(origin: Origin, titles: readonly string[]): NotificationMes
   return { ...buildMessage(origin, { ...paragraph, level: 'success' }, facts), code: 'exposure' };
 }
 
-function describeNewGuests(origin: Origin, titles: readonly string[]): NotificationMessage {
-  const paragraph: Paragraph = {
-    ...nameMachines(titles, 'is new, and is not patched', 'are new, and are not patched'),
-    details: [`No entry in guests.patch covers ${titles.length === 1 ? 'it' : 'them'}.`, 'No reminder follows.'],
-    advice: [{ text: 'To see what to add to the configuration, run', command: 'proxroll guests' }],
-  };
-  return buildMessage(
-    origin,
-    paragraph,
-    titles.map((name) => ({ name, value: 'not enrolled' })),
-  );
+const omissions = {
+  'not-enrolled': { value: 'not enrolled', describe: (them: string) => `No entry in guests.patch covers ${them}.` },
+  excluded: { value: 'excluded', describe: (them: string) => `The configuration or a tag excludes ${them}.` },
+  unsupported: { value: 'not supported', describe: (them: string) => `proxroll cannot patch the system in ${them}.` },
+  unscheduled: { value: 'in no schedule', describe: (them: string) => `No schedule includes ${them}.` },
+} as const;
+
+/** Guests with the same cause share a message. */
+function describeUnpatchedGuests(
+  origin: Origin,
+  guests: readonly InventoryRow[],
+  ...predicates: [string, string]
+): readonly NotificationMessage[] {
+  const getCause = ({ exclusion }: InventoryRow): keyof typeof omissions => exclusion ?? 'unscheduled';
+  return groupBy(guests, getCause).map((group) => {
+    const cause = getCause(group[0]);
+    const { value, describe } = omissions[cause];
+    const titles = group.map(({ title }) => title);
+    const paragraph: Paragraph = {
+      ...nameMachines(titles, ...predicates),
+      // A guest without a schedule is still checked, so its missing fixes are reported.
+      details: [describe(titles.length === 1 ? 'it' : 'them'), ...(cause === 'unscheduled' ? [] : ['No reminder follows.'])],
+      advice: [
+        cause === 'not-enrolled'
+          ? { text: 'To see what to add to the configuration, run', command: 'proxroll guests' }
+          : { text: 'For the details, run', command: `proxroll updates${group.length === 1 ? ` ${group[0].vmid}` : ''}` },
+      ],
+    };
+    return buildMessage(
+      origin,
+      paragraph,
+      titles.map((name) => ({ name, value })),
+    );
+  });
 }

@@ -4,7 +4,6 @@
  */
 import { z } from 'zod';
 import { isSameMachine, type ExposureCause, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
-import type { Inventory, InventoryRow } from '../model/inventory/inventory.ts';
 
 export const reportedExposureSchema = z.object({
   key: z.string(),
@@ -114,22 +113,4 @@ export function markAsReminded(
   // A verdict may not be overdue at this moment, although its machine was at the last refresh and will be at the next.
   const keys = new Set(named.flatMap((verdict) => [getKey(verdict), getKey({ ...verdict, level: 'overdue' })]));
   return before.map((entry) => (keys.has(entry.key) && entry.hasOwnCause !== true ? { ...entry, atMs: nowMs } : entry));
-}
-
-/**
- * Finds new guests without an entry. A stopped guest is checked once it runs. A site that patches no guests is not notified.
- *
- * @param before - It is missing at the first refresh, whose guests are not new.
- */
-export function findNewGuests(
-  before: readonly number[] | undefined,
-  { rows, guestListError }: Pick<Inventory, 'rows' | 'guestListError'>,
-): { readonly uncovered: readonly InventoryRow[]; readonly knownVmids: readonly number[] | undefined } {
-  if (guestListError !== undefined) return { uncovered: [], knownVmids: before };
-  const isNew = ({ vmid = 0 }: InventoryRow): boolean => before?.includes(vmid) === false;
-  const guests = rows.filter((row) => row.kind === 'guest' && !(isNew(row) && row.isStopped === true));
-  return {
-    uncovered: guests.some(({ enrolled }) => enrolled) ? guests.filter((row) => isNew(row) && row.exclusion === 'not-enrolled') : [],
-    knownVmids: guests.flatMap(({ vmid }) => vmid ?? []),
-  };
 }

@@ -1,17 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { addOverdueProblems, isExplainedByOtherMachine, type ExposureVerdict } from '../../src/model/inventory/exposure-verdict.ts';
-import type { InventoryRow } from '../../src/model/inventory/inventory.ts';
 import { toReadableNotification } from '../../src/model/notifications/layout.ts';
 import type { MachineProblem } from '../../src/model/records/open-problems.ts';
 import { buildExposureNotifications } from '../../src/notifications/exposure-messages.ts';
-import {
-  compareExposures,
-  findNewGuests,
-  markAsReminded,
-  reportedExposureSchema,
-  type ReportedExposure,
-} from '../../src/notifications/exposure-news.ts';
+import { compareExposures, markAsReminded, reportedExposureSchema, type ReportedExposure } from '../../src/notifications/exposure-news.ts';
 
 const dayMs = 86_400_000;
 const steps = [{ text: 'to start it', command: 'systemctl enable --now proxroll.timer' }];
@@ -126,16 +119,6 @@ test('names forty machines in a mail, and counts them in a push', () => {
     text,
     'The timer is off. The oldest fix has waited 8 days. To start it:\n    systemctl enable --now proxroll.timer\nFor details, run:\n    proxroll status',
   );
-});
-
-test('mentions a guest without an entry once, when it is new and runs', () => {
-  const patched: InventoryRow = { kind: 'guest', name: '', title: '', vmid: 100, enrolled: true, cveFixes: [] };
-  const bare: InventoryRow = { ...patched, vmid: 101, enrolled: false, exclusion: 'not-enrolled' };
-  const rows: InventoryRow[] = [patched, bare, { ...bare, vmid: 102, exclusion: 'excluded' }, { ...bare, vmid: 103, isStopped: true }];
-  assert.deepEqual(findNewGuests(undefined, { rows }), { uncovered: [], knownVmids: [100, 101, 102, 103] });
-  assert.deepEqual(findNewGuests([100, 200], { rows }), { uncovered: [bare], knownVmids: [100, 101, 102] });
-  assert.deepEqual(findNewGuests([100, 101], { rows }).uncovered, []);
-  assert.deepEqual(findNewGuests([100], { rows: [], guestListError: 'no answer' }).knownVmids, [100]);
 });
 
 for (const cause of ['out-of-support', 'package-hold', 'rejected', 'kernel-pin', 'setting'] as const)

@@ -6,7 +6,8 @@ import { readJsonFile } from '../../../engine/state-files/json-file.ts';
 import { isExplainedByOtherMachine, isExplainedByProblem, type ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
 import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import type { ExposureReport } from '../../../notifications/exposure-messages.ts';
-import { compareExposures, findNewGuests, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
+import { compareExposures, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
+import { findUnpatchedGuests, knownGuestSchema, migrateKnownVmids } from '../../../notifications/unpatched-guests.ts';
 import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
@@ -14,6 +15,8 @@ import { ignoreDiskFullError, type StateStore } from '../../../ports/store.ts';
 const path = 'exposure-alerts.json';
 const fileSchema = z.object({
   reported: z.array(reportedExposureSchema).readonly(),
+  knownGuests: z.array(knownGuestSchema).readonly().optional(),
+  /** Releases up to 0.9.0 stored this instead of `knownGuests`. */
   knownVmids: z.array(z.number()).readonly().optional(),
   refreshedAtMs: z.number(),
 });
@@ -57,9 +60,16 @@ export async function claimExposureReport(
   const [others, stored] = [await readOthers(), await readInventory(store)];
   const inventory = stored.known ? stored.value : undefined;
   const { groups, ended, reported } = compareExposures(before.reported, verdicts, (verdict) => isExplained(verdict, others), nowMs);
-  const { uncovered = [], knownVmids = before.knownVmids } = inventory === undefined ? {} : findNewGuests(before.knownVmids, inventory);
-  await save(store, { reported, knownVmids, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
-  return { groups, ended, newGuests: uncovered, cluster: inventory?.cluster };
+  const rows = inventory === undefined || inventory.guestListError !== undefined ? undefined : inventory.rows;
+  const known = before.knownGuests ?? migrateKnownVmids(before.knownVmids, rows);
+  const { added = [], dropped = [], knownGuests = known } = rows === undefined ? {} : findUnpatchedGuests(known, rows);
+  const guests = knownGuests === undefined ? { knownVmids: before.knownVmids } : { knownGuests };
+  await save(store, { reported, ...guests, refreshedAtMs: occasion === 'refresh' ? nowMs : before.refreshedAtMs });
+  // The exclusion of a guest with an open problem has its own message.
+  const droppedGuests = dropped.filter(
+    (row) => !others.problems.some((problem) => problem.isUnwatched === true && problem.vmid === row.vmid),
+  );
+  return { groups, ended, newGuests: added, droppedGuests, cluster: inventory?.cluster };
 }
 
 async function markExposures(store: StateStore, named: readonly ExposureVerdict[], nowMs: number): Promise<void> {
