@@ -24,7 +24,6 @@ import { pveVersionQuery } from './clients/linux/host.ts';
 import { runQuery } from './clients/core/query.ts';
 import { webUiEnabledSymlink } from './clients/linux/systemd/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
-import { createOutbox } from './cli/actions/notifications/outbox-file.ts';
 import { createInventoryListener } from './inventory/run-listener.ts';
 import { createUnexpectedErrorLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournald } from './logging/journald.ts';
@@ -151,28 +150,9 @@ async function createRunListener(runtime: Runtime, loaded: NotificationReceiverS
     listeners.push(createInventoryListener(runtime, (err) => log.warn({ err }, 'the update inventory could not be refreshed')));
   }
   for (const problem of loaded.problems) log.warn(formatSecretProblem(problem));
-  if (loaded.receivers.length > 0) {
-    const [{ createNotifier }, { formatNotificationSubject }, { tryRenderHtmlReport }] = await Promise.all([
-      import('./notifications/notifier.ts'),
-      import('./model/notifications/message.ts'),
-      import('./cli/actions/report-files.ts'),
-    ]);
-    const sender = createNotifier({
-      receivers: loaded.receivers,
-      clock,
-      outbox: createOutbox(runtime.ports, loaded.redact, (err) => log.warn({ err }, 'an undelivered message may not be sent again')),
-      deliver: (receiver, message) => loaded.deliver(receiver, message, (run) => tryRenderHtmlReport(store, run, loaded.redact)),
-      onUndelivered: ({ receiver, message, attempts, why }) => {
-        log.warn(
-          { receiver: receiver.name, attempts, why: loaded.redact(why), message: formatNotificationSubject(message) },
-          'a notification could not be delivered; try: proxroll notify test',
-        );
-        if (message.severity === 'info') return;
-        // `share/report-failure` mails this file to root when the service has ended.
-        const text = `Receiver ${receiver.name} did not get "${formatNotificationSubject(message)}": ${why}\n`;
-        store.write('undelivered', loaded.redact(text)).catch((err: unknown) => log.warn({ err }, 'root gets no mail about that either'));
-      },
-    });
+  if (Object.keys(runtime.config.receivers).length > 0) {
+    const { createSiteNotifier } = await import('./cli/actions/notifications/site-notifier.ts');
+    const sender = createSiteNotifier(runtime, loaded, log);
     const alarms = createAlarmLog(store, (err) => log.warn({ err }, 'some receivers of an alarm may not be notified when its run ends'));
     listeners.push(
       createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink), alarms, runtime),

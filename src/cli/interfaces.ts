@@ -352,6 +352,8 @@ export interface CliActions {
   /** Removes rejections and returns them. */
   liftRejections(isLifted: (rejection: Rejection) => boolean): Promise<readonly Rejection[]>;
   readOpenProblems(): Promise<readonly MachineProblem[]>;
+  /** Ends the problems of the receivers that have been removed from the configuration, and of these, which have just got a message. */
+  reviewReceivers(working: readonly string[]): Promise<void>;
   readMachineRecords(): Promise<readonly MachineRecord[]>;
   /** Returns the records without the snapshots and backups that the cluster no longer has. */
   omitDeletedCopies(records: readonly MachineRecord[]): Promise<readonly MachineRecord[]>;

@@ -39,7 +39,7 @@ import type { RunOutcome } from '../model/run/outcome.ts';
 import { listMachineOutcomes } from '../report/status/machine-rows.ts';
 import { isChangeInPlace } from '../model/run/temporary-change.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
-import { listOpenProblems } from '../model/records/open-problems.ts';
+import { listOpenProblems, type MachineProblem } from '../model/records/open-problems.ts';
 import { parseGuestTitle } from '../model/guests/guest-title.ts';
 import { addOverdueProblems, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
 
@@ -112,6 +112,7 @@ export function buildMetrics(
     machines = [],
     records,
     verdicts = [],
+    receiverProblems = [],
     removed = [],
     lastRun,
     isExecuting: isRunActive,
@@ -124,6 +125,7 @@ export function buildMetrics(
     readonly machines?: readonly MachinePatchStatus[];
     readonly records?: readonly MachineRecord[];
     readonly verdicts?: readonly ExposureVerdict[];
+    readonly receiverProblems?: readonly MachineProblem[];
     readonly removed?: readonly string[];
     readonly lastRun?: RunState;
     /** True if the most recent run is currently being executed by a proxroll process. */
@@ -146,7 +148,7 @@ export function buildMetrics(
   // A removed machine loses all its series at once, although only the daily refresh ends its problems. Damage is reviewed every time.
   const problems =
     records &&
-    addOverdueProblems(listOpenProblems(records), verdicts).filter(
+    [...addOverdueProblems(listOpenProblems(records), verdicts), ...receiverProblems].filter(
       ({ machine, kind, isUnwatched }) => isUnwatched !== true && (kind === 'damage' || kind === 'copy' || !removed.includes(machine)),
     );
   return {

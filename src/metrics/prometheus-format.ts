@@ -185,7 +185,7 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   );
   gauge(
     'problem_since_timestamp_seconds',
-    'When an open problem of a node, guest or other machine began. There is no series once it has ended.',
+    'When an open problem of a machine or a notification receiver began. There is no series once it has ended.',
     (metrics.problems ?? []).map(({ machine, kind, sinceMs }) => [toSeconds(sinceMs), { machine, kind }] as const),
   );
   perMachine(

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { NotificationMessage } from '../model/notifications/message.ts';
-import { receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
+import { receiverAcceptsMessage, type DeliveryResult, type Subscriber } from '../model/notifications/receiver.ts';
 import { finishesWithinTimeout, type Clock } from '../ports/clock.ts';
 import { isUnclaimed, markAsDelayed, pruneOutbox, type Outbox, type OutboxEntry } from './outbox.ts';
 
@@ -20,7 +20,7 @@ export interface Notifier {
 }
 
 export interface UndeliveredNotification {
-  readonly receiver: NotificationReceiver;
+  readonly receiver: Subscriber;
   readonly message: NotificationMessage;
   /** The number of delivery attempts. It is missing if the message was dropped before the attempts were finished. */
   readonly attempts?: number;
@@ -28,13 +28,13 @@ export interface UndeliveredNotification {
   readonly why: string;
 }
 
-export interface NotifierOptions {
-  readonly receivers: readonly NotificationReceiver[];
+export interface NotifierOptions<Receiver> {
+  readonly receivers: readonly Receiver[];
   readonly clock: Clock;
   /** Without it, a message does not outlive this process. */
   readonly outbox?: Outbox;
   /** Makes a single delivery attempt. */
-  readonly deliver: (receiver: NotificationReceiver, message: NotificationMessage) => Promise<DeliveryResult>;
+  readonly deliver: (receiver: Receiver, message: NotificationMessage) => Promise<DeliveryResult>;
   readonly onUndelivered: (notification: UndeliveredNotification) => void;
 }
 
@@ -53,7 +53,8 @@ interface QueuedMessage {
   readonly retryDelaysMs: readonly number[];
 }
 
-export function createNotifier({ receivers, clock, outbox, deliver, onUndelivered }: NotifierOptions): Notifier {
+export function createNotifier<Receiver extends Subscriber>(options: NotifierOptions<Receiver>): Notifier {
+  const { receivers, clock, outbox, deliver, onUndelivered } = options;
   const shutdown = new AbortController();
   const queues = receivers.map((receiver) => ({
     receiver,
@@ -111,7 +112,7 @@ export function createNotifier({ receivers, clock, outbox, deliver, onUndelivere
     queue.work = undefined;
   }
 
-  async function deliverWithRetries(receiver: NotificationReceiver, queued: QueuedMessage): Promise<void> {
+  async function deliverWithRetries(receiver: Receiver, queued: QueuedMessage): Promise<void> {
     const { id, message } = queued;
     for (let attempts = 1; ; attempts++) {
       const delivery = await attempt(receiver, message);
@@ -129,7 +130,7 @@ export function createNotifier({ receivers, clock, outbox, deliver, onUndelivere
   }
 
   /** Makes one delivery attempt and catches every error, so that a bug in a notification client cannot end the run. */
-  async function attempt(receiver: NotificationReceiver, message: NotificationMessage): Promise<DeliveryResult> {
+  async function attempt(receiver: Receiver, message: NotificationMessage): Promise<DeliveryResult> {
     try {
       return await deliver(receiver, message);
     } catch (error) {

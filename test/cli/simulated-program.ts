@@ -12,20 +12,19 @@ import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
 import { formatSecretProblem, createNotificationReceiverSet } from '../../src/cli/actions/notifications/loaded-receivers.ts';
-import { tryRenderHtmlReport } from '../../src/cli/actions/report-files.ts';
 import { parseConfigText } from '../../src/config/load.ts';
 import { parseWebUiActionResult, type WebUiAction, type WebUiActionResult } from '../../src/web/page-actions.ts';
 import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceReader } from '../../src/config/secrets.ts';
 import type { Config } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
-import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import { GrowingRedactor } from '../../src/model/secrets/redact.ts';
 import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
 import type { Mailer } from '../../src/ports/mail.ts';
 import type { Ports } from '../../src/ports/ports.ts';
 import type { ShellCommand } from '../../src/ports/shell.ts';
 import { buildNodeDownAlertCurlConfig } from '../../src/notifications/delivery.ts';
-import { createNotifier } from '../../src/notifications/notifier.ts';
+import { createSiteNotifier } from '../../src/cli/actions/notifications/site-notifier.ts';
 import { readLatestAndUnfinishedRuns } from '../../src/engine/stored-runs/stored-runs.ts';
 import type { Runtime, Stages } from '../../src/engine/context/runtime.ts';
 import { SimAgent } from '../../sim/runtime/agent.ts';
@@ -45,7 +44,6 @@ import { createFakePageLogin } from './page-login.ts';
 import { getNodeSettings } from '../../src/config/node-settings.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { createAlarmLog } from '../../src/cli/actions/notifications/alarm-log.ts';
-import { createOutbox } from '../../src/cli/actions/notifications/outbox-file.ts';
 import { runValidatedCli } from './json-validation.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';
@@ -321,7 +319,8 @@ export class SimulatedProgram {
       return createNotificationReceiverSet({ ...this.#read, secrets }, post, this.#setting.ownNode);
     };
     const connect = (globals: GlobalCliOptions, config: Config): CliActions => {
-      const { receivers, logins, redact, deliver, host, problems } = reporting();
+      const loaded = reporting();
+      const { receivers, logins, redact, host, problems } = loaded;
       const log = createLogger({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
       const { shell: local } = ports;
       const site: Runtime = {
@@ -335,20 +334,11 @@ export class SimulatedProgram {
         buildRebootAlert: (state, peer, waitedMs) => buildNodeDownAlertCurlConfig(receivers, state, peer, waitedMs),
       };
       for (const problem of problems) log.warn(formatSecretProblem(problem));
-      const notifies = createNotifier({
-        receivers,
-        clock,
-        outbox: createOutbox(ports, redact, (err) => log.warn({ err }, 'no outbox')),
-        deliver: (receiver, message) => {
-          this.onTold(receiver.name, message);
-          return deliver(receiver, message, (run) => tryRenderHtmlReport(ports.store, run, redact));
-        },
-        onUndelivered: ({ receiver, message, attempts, why }) =>
-          log.warn(
-            { receiver: receiver.name, attempts, why: redact(why), message: formatNotificationSubject(message) },
-            'a notification could not be delivered',
-          ),
-      });
+      const deliver: typeof loaded.deliver = (receiver, message, renderReport) => {
+        this.onTold(receiver.name, message);
+        return loaded.deliver(receiver, message, renderReport);
+      };
+      const notifies = createSiteNotifier(site, { ...loaded, deliver }, log);
       const alarms = createAlarmLog(ports.store, (err) => log.warn({ err }, 'no record of an alarm'));
       const write = (text: string) => Promise.resolve(this.figures.push({ atMs: clock.now(), text }) > 0);
       return createCliActions(site, {

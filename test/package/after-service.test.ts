@@ -134,13 +134,6 @@ test('root gets mail weekly about a failing refresh that nothing else reports', 
   assert.equal(firstLine(end('exited', '2')), 'mail to root');
 });
 
-test('root gets mail about a message that was not delivered', (t) => {
-  const { root, end } = createNode(t);
-  writeFileSync(join(root, 'state/undelivered'), 'Receiver chat did not get "paused"');
-  assert.match(end('exited', '4').stdout, /^mail to root[^]*Receiver chat did not get "paused"/);
-  assert.equal(end('exited', '4').stdout, '');
-});
-
 test('sets the wake timer only for a time in the future, and only while the timer is on', (t) => {
   const { root, end } = createNode(t);
   writeFileSync(join(root, 'state/wake-at'), '4102444800\n');

@@ -15,6 +15,8 @@ import type { CliActions } from '../interfaces.ts';
 import { omitDeletedCopies } from '../../inventory/problems/existing-copies.ts';
 import { storeOutsideRollbacks } from '../../stages/os-patching/rollback/outside-rollbacks.ts';
 import { reviewOpenProblems } from '../../inventory/problems/review-problems.ts';
+import { updateReceiverHealth } from '../../engine/records/receiver-file.ts';
+import { applyDeliveryAttempt } from '../../model/notifications/receiver-health.ts';
 import { readMachineRecords, readOpenProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { recheckUpdatedMachines } from '../../inventory/problems/late-failures.ts';
@@ -43,6 +45,7 @@ export function createInventoryActions(
   | 'readMachineRecords'
   | 'omitDeletedCopies'
   | 'readOpenProblems'
+  | 'reviewReceivers'
   | 'refreshInventory'
   | 'acceptMachine'
   | 'expireCopies'
@@ -69,7 +72,16 @@ export function createInventoryActions(
     if (cluster.known && !(await isServiceActive()))
       await saveRefreshedInventory(runtime.ports, (await collect(cluster.value, { only })).inventory);
   };
+  const reviewReceivers = async (working: readonly string[] = []): Promise<void> => {
+    const attempts = working.map((receiver) => ({ receiver, result: { kind: 'delivered' }, messageAtMs: clock.now() }) as const);
+    await updateReceiverHealth(runtime.ports, (before) =>
+      attempts
+        .reduce((health, attempt) => applyDeliveryAttempt(health, attempt, clock.now()), before)
+        .filter(({ receiver }) => Object.hasOwn(runtime.config.receivers, receiver)),
+    );
+  };
   const refresh = async (): Promise<string | undefined> => {
+    await reviewReceivers();
     const cluster = await discoverCluster(runtime);
     const { inventory, reason, paused } = await collect(cluster);
     await storeOutsideRollbacks(runtime.ports, cluster);
@@ -101,11 +113,13 @@ export function createInventoryActions(
     readMachineRecords: () => readMachineRecords(store),
     omitDeletedCopies: (records) => omitDeletedCopies(records, runtime),
     readOpenProblems: () => readOpenProblems(store),
+    reviewReceivers,
     acceptMachine: async (title) =>
       !(await isServiceActive()) &&
       updateMachineRecords(runtime.ports, (records) => records.map((record) => (record.title === title ? acceptMachine(record) : record))),
     expireCopies: () => expireCopiesIfDue(runtime, isServiceActive),
     watchExposure: async () => {
+      await reviewReceivers();
       if ((clock.uptime?.()?.uptimeMs ?? Infinity) < bootGraceMs || (await isServiceActive())) return;
       await ignoreDiskFullError(inspectStartedGuests()).finally(() => reportExposure());
     },

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
 import { defaultReceivers } from '../../config/sections/receivers.ts';
 import { buildTestNotification } from '../../notifications/run-messages.ts';
+import { deliverByName } from '../actions/notifications/loaded-receivers.ts';
 import { announceNextRuns } from '../announce-runs.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
@@ -49,22 +50,28 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
             .filter((name) => names.length === 0 || names.includes(name))
             .map(async (name): Promise<NotificationTestResult> => {
               const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
-              const receiver = loaded.receivers.find((candidate) => candidate.name === name);
-              const problems = loaded.problems
-                .filter(({ path: [group, one] }) => group === 'receivers' && one === name)
-                .map(({ what }) => what);
-              if (receiver === undefined) return { ...identity, delivered: false, why: problems.join('; ') };
-              const delivery = await loaded.deliver(receiver, message);
+              const delivery = await deliverByName(loaded, name, message);
               return delivery.kind === 'delivered'
                 ? { ...identity, delivered: true }
                 : { ...identity, delivered: false, why: delivery.why };
             }),
         ),
       );
+      await recordTest(session, results);
       if (json) session.printJson(notificationTestOutput, results);
       else
         for (const { receiver, kind, delivered, why = '' } of results)
           session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
       session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
     });
+}
+
+/** Ends the problems of the receivers that work again, or have been removed. */
+async function recordTest(session: CliSession, results: readonly NotificationTestResult[]): Promise<void> {
+  const actions = await session.connectWithoutSecrets().catch((error: unknown) => {
+    // The test also works without root, and on a machine that is no node. There is no problem to end there.
+    if (error instanceof CommandRefusedError) return undefined;
+    throw error;
+  });
+  await actions?.reviewReceivers(results.flatMap(({ receiver, delivered }) => (delivered ? receiver : [])));
 }

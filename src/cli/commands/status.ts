@@ -106,9 +106,9 @@ export function addStatusCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** Damage and overdue fixes always count. Any other failure counts while it is open and its run is the last one. */
+/** Damage, overdue fixes and failing receivers always count. Any other failure counts while it is open and its run is the last one. */
 function getProblemExitCode(problems: readonly MachineProblem[], last: RunState | undefined): ExitCode {
-  if (problems.some(({ kind }) => kind === 'damage' || kind === 'worse' || kind === 'overdue')) return Exit.incomplete;
+  if (problems.some(({ kind }) => ['damage', 'worse', 'overdue', 'receiver'].includes(kind))) return Exit.incomplete;
   if (last === undefined) return Exit.ok;
   const own = problems.filter(({ run }) => run === last.run);
   if (own.some(({ kind }) => kind === 'failure')) return Exit.incomplete;

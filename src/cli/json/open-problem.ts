@@ -10,9 +10,9 @@ const adviceStep = object<AdviceStep>({
 });
 
 export const openProblem = object<MachineProblem>({
-  machine: [text, 'The name in plans and logs.'],
+  machine: [text, 'The name in plans and logs, or `receiver NAME`.'],
   vmid: [optional(number), 'The VMID, if it is a guest.'],
-  kind: [oneOf(...problemKinds), 'The kind of problem. `damage`, `worse` and `overdue` make `status` exit with 6.'],
+  kind: [oneOf(...problemKinds), 'The kind of problem. `damage`, `worse`, `overdue` and `receiver` make `status` exit with 6.'],
   summary: [text, 'What is wrong.'],
   evidence: [optional(text), 'What the last refresh still found wrong with a damaged machine.'],
   steps: [list(adviceStep), 'What to do, with the best step first. Later steps may be alternatives, and may discard data.'],

@@ -15,6 +15,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { withStoreLock } from '../locks/store-lock.ts';
 import { addMachines, applyRunToRecords, applyDamagedRun } from './apply-run.ts';
 import { matchRecordsToCluster } from './match-cluster.ts';
+import { readReceiverProblems } from './receiver-file.ts';
 import { listOpenProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import { readMetricsHistory } from '../stored-runs/metrics-history.ts';
 import { addLateDamage, readLateDamage } from './late-damage.ts';
@@ -63,7 +64,7 @@ export async function readMachineRecords(store: StateStore, cluster?: GuestList)
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
   const { machines } = await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true);
   const verdicts = await readExposureVerdicts(store);
-  return addOverdueProblems(addMissingFixes(listOpenProblems(machines), verdicts), verdicts);
+  return [...addOverdueProblems(addMissingFixes(listOpenProblems(machines), verdicts), verdicts), ...(await readReceiverProblems(store))];
 }
 
 declare module '../context/per-run-state.ts' {

@@ -81,6 +81,9 @@ export const defaultTopics: readonly NotificationTopic[] = [
   'not-back',
 ];
 
+/** What decides which messages a receiver gets. It is known even if the receiver's secrets cannot be read. */
+export type Subscriber = Pick<NotificationReceiver, 'name' | 'kind' | 'severity' | 'about'>;
+
 type RoutedMessage = Pick<NotificationMessage, 'kind' | 'severity' | 'isOwnReboot' | 'hadEmptyPlan' | 'followsUp' | 'isRoutine'>;
 type Subscription = Pick<NotificationReceiver, 'severity' | 'about'> & Partial<Pick<NotificationReceiver, 'kind'>>;
 

@@ -31,6 +31,7 @@ export type TurnResult = (typeof turnResults)[number];
  * - `repository`: one of its repositories cannot be used.
  * - `copy`: a snapshot or backup that proxroll has made cannot be deleted.
  * - `overdue`: a security fix should be in use by now, and none of the above says why it is not. No record holds this kind.
+ * - `receiver`: a notification receiver has failed for a day. No record holds this kind either.
  */
 export const problemKinds = [
   'damage',
@@ -42,6 +43,7 @@ export const problemKinds = [
   'repository',
   'copy',
   'overdue',
+  'receiver',
 ] as const;
 export type ProblemKind = (typeof problemKinds)[number];
 

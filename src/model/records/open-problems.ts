@@ -69,6 +69,7 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   repository: 'broken repository',
   copy: 'copy not deleted',
   overdue: 'security fix overdue',
+  receiver: 'messages not delivered',
 };
 
 export function formatDoubtAdvice(target: string): RichText {
@@ -106,6 +107,7 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
         ? listWork('skipped')
         : [{ ...listWork('skipped')[0], ...outage, brief: undefined }, ...listWork('skipped')];
     case 'overdue':
+    case 'receiver':
       return [];
     case 'repository':
       return repositoryFault === undefined ? [] : [repositoryFault];

@@ -171,6 +171,7 @@ const endings: Readonly<Partial<Record<ProblemKind, MachineStatement['predicates
   'possibly-worse': ['no longer needs checking', 'no longer need checking'],
   repository: ['no longer has a broken package repository', 'no longer have a broken package repository'],
   copy: ['no longer has a leftover snapshot or backup', 'no longer have a leftover snapshot or backup'],
+  receiver: ['is no longer failing', 'are no longer failing'],
 };
 
 export function describeEndedAlerts(ended: readonly Alert[]): readonly Paragraph[] {

@@ -288,23 +288,23 @@ ran rand random raspbian raw rb rbd rc-service rc-status rc.starting rdb re-enab
 reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
 reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only
 reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
-rebooting rebootonly reboots rebuild rebuilds rebuilt receive receive_guests received receiver receives recent recent_crash
-recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover recovered recovering
-recovery recovery_deletes recreate recreated recreating recur recursive red reduce redundancy reef references refreservation
-refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid
-registered regression regular regularly rehearse reindex reinstall reinstalled reinstalls reject rejected rejected-version
-rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release
-release-applications release-boot release-ceph release-host release-interfaces release-packages release-sources release-space
-release-sysctl release-unfinished release-upgrade.service release-version release.gpg released releases reliably reload reloaded
-reloading relocate rely remain remain-after-exit remaining remains remark remember remember-guest reminder reminders remote
-remount removable removal removals remove remove-job remove_job removed removed-packages removes removing remv rename renamed
-renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repairs
-repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces replacing replica
-replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid repoquery report
-report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt request request-again
-request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested requesting requests
-require require-osd-release require_osd_release required requiredby requirements requires rescan resembles resend reserve reset
-reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource
+rebooting rebootonly reboots rebuild rebuilds rebuilt receive receive_guests received receiver receivers receivers.json receives
+recent recent_crash recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover
+recovered recovering recovery recovery_deletes recreate recreated recreating recur recursive red reduce redundancy reef references
+refreservation refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror
+refuses regid registered regression regular regularly rehearse reindex reinstall reinstalled reinstalls reject rejected
+rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined
+release release-applications release-boot release-ceph release-host release-interfaces release-packages release-sources
+release-space release-sysctl release-unfinished release-upgrade.service release-version release.gpg released releases reliably
+reload reloaded reloading relocate rely remain remain-after-exit remaining remains remark remember remember-guest reminder
+reminders remote remount removable removal removals remove remove-job remove_job removed removed-packages removes removing remv
+rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired
+repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces
+replacing replica replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid repoquery
+report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt request
+request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested requesting
+requests require require-osd-release require_osd_release required requiredby requirements requires rescan resembles resend reserve
+reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource
 resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
 restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld
 restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore restored restores
@@ -446,53 +446,53 @@ leftMinutes leftOut leftovers level limit limits lines link linkMbit links liste
 loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs
 made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
 marksNoFixes master masterAgeS matchers matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs
-mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members membership memory memoryBytes metadataBytes metadataPercent method
-microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingDisks missingFiles missingFix
-missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
-needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest
-news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
-nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered
-offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts
-onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs osdStates osds
-osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
-overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes
-password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers
-pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan
-planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition
-preconditions present preventsSuccess priorities priority probes problem problems process processors program protectedGuests
-provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum
-ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
-rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted recipe reclaimable recordedChanges
-redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls rejectedBefore
-rejectedVersions rejections rejects release remainingDays remedy remembered removal removals removed replaced replaces
-replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request requested requiresApproval
-reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons restartRisks restarted
-restartingUnits restarts restore restores restoresNode result resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts
-role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row rows ruleId rules run runAtMs
-runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled
-save savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs securityUpdates seenAtS selections
-selector selectors sentTo seq series served server serverLocations serverTasks servers servesNfs servesSmb service services set
-settings settled severity sha256 share shareServers shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown
-sid silencedBy silences silent silentAtMs sinceMs sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped
-skippedByConfig skippedMachines skips skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName
-snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp
-standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn
-step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded stream streamBuilds strict stuck
-stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects switchedOff system systems tag
-tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold thresholdPercent through
-timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck toMinute token tookMs tool
-topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn turnEnd turns type typeCount
-uid unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained unfinished unhealthy
-unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines unknownOptions
-unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced unreachableNodes unreached
-unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrelatedDamage unresponsive unsettledPgs untilMs untraced
-unusable unused unusedFixes upForS upMs upToDate update updateCommand updatePendingSinceMs updateTrials updates upgrade upid
-uplink uptimeMs uptimeS uri url usage use used usedBytes usedReservationBytes usedShares user usuallyS uuid v value version
-versionId versions vmProcesses vmid vmidChanges vmids vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor
-waitingKernels waitsFor waitsForSeries wanted warnings wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web
-weeks wereInstalled what who wholeBefore why whyUnknown windows withheld withheldCommand without withoutSave withoutSnapshot word
-words work workloads worsening wrong zfs zfsPools
+mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members membership memory memoryBytes messageAtMs metadataBytes
+metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingDisks missingFiles
+missingFix missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts
+movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull
+needRestart needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork
+newer newest news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits
+nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number
+obstacle of offered offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
+onlyStarts onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs
+osdStates osds osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output
+outstanding overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel
+passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs
+pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins
+place placed placedByHa plain plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes
+postponed precheck precondition preconditions present preventsSuccess priorities priority probes problem problems process
+processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes
+queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot
+rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
+rebooted receiver recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs
+refused refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
+remembered removal removals removed replaced replaces replacesRejected replica_age_minutes replicas replicated reportUrl
+repositories repository request requested requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses
+restartDue restartLeft restartReasons restartRisks restarted restartingUnits restarts restore restores restoresNode result
+resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks
+roomBytes root roughlyS routes row rows ruleId rules run runAtMs runOutcome running runningKernel runningMachine runningMachines
+runningSinceMs runs runsDetached runsPreviousKernel safe sampled save savedUntilMs scenarioText schedule schedules scope script
+sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations
+serverTasks servers servesNfs servesSmb service services set settings settled severity sha256 share shareServers shared shares
+shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
+singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork
+skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source sourceVersion spare
+sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
+startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps stopped stoppedVmid stoppedVmids stopping
+storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests subState subject subjects subscribed suite
+summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template
+temporaryChanges text thinPools threshold thresholdPercent through timeCount timeoutMs timer times timesAfterMs timesBeforeMs
+timesMs timesStart title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals tracked transaction trial
+trigger triggeredBy trusted trusts turn turnEnd turns type typeCount uid unattended uncheckedReason unclassified unclassifiedAfter
+undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause
+unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched
+unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers
+unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS upMs upToDate update updateCommand
+updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use used usedBytes
+usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids
+vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings
+wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore why whyUnknown
+windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs zfsPools
 `;
 
 export const sourceOutputWords: string = `

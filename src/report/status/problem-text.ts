@@ -78,6 +78,8 @@ function judgeCondition(problem: MachineProblem): readonly [string, Urgency] {
       return ['has a broken package repository', 'none'];
     case 'overdue':
       return ['is overdue for security fixes', 'none'];
+    case 'receiver':
+      return ['is not getting its messages', 'none'];
     case 'copy':
       return ['has a snapshot or backup that was not deleted', 'none'];
   }

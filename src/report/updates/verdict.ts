@@ -67,12 +67,15 @@ type Judgement = readonly [SiteVerdict['level'], headline: string];
 function findFault(facts: SiteFacts): Judgement | undefined {
   const { rows = [], problems = [], timer } = facts;
   // A certificate or a network device can have a problem, but has no row.
-  const others = problems.filter((problem) => isWatched(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)));
+  const others = problems.filter(
+    (problem) => problem.kind !== 'receiver' && isWatched(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
+  );
   const count = rows.filter(({ summary }) => needsAttention(summary.level)).length + new Set(others.map(({ machine }) => machine)).size;
   const isBroken = selectRows(facts, 'broken').length > 0 || others.some(({ kind }) => kind === 'damage' || kind === 'worse');
   const unknown = selectRows(facts, 'unknown').length;
   const gap = unknown === 0 ? '' : `, and ${pluralize(unknown, 'other has', 'others have')} no current data`;
   if (count > 0) return [isBroken ? 'broken' : 'attention', `${countMachines(facts, count, 'needs', 'need')} attention${gap}`];
+  if (problems.some(({ kind }) => kind === 'receiver')) return ['attention', 'Notifications are not being delivered'];
   if (timer === undefined) return undefined;
   if (timer.failingSchedules > 0) return ['attention', 'Scheduled patching has fallen behind'];
   return timer.starts.some(({ obstacle }) => obstacle === 'configuration') ? ['attention', 'A scheduled run cannot start'] : undefined;

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { parseConfigText } from '../../../src/config/load.ts';
 import type { ResolvedSecrets } from '../../../src/config/secrets.ts';
 import { createNotificationReceiverSet } from '../../../src/cli/actions/notifications/loaded-receivers.ts';
+import { createNotRootError } from '../../../src/cli/errors/errors.ts';
 import type { NotificationReceiver } from '../../../src/model/notifications/receiver.ts';
 import type { HttpResponse } from '../../../src/ports/http.ts';
 import { HttpRequestError } from '../../../src/ports/http.ts';
@@ -48,6 +49,8 @@ function setting(read: Partial<ResolvedSecrets>, answer: () => HttpResponse): Fa
   );
   return {
     environment: {
+      // The test needs neither root nor a node.
+      connect: () => Promise.reject(createNotRootError()),
       readConfig,
       loadReceivers: () => Promise.resolve(reporting),
     },

@@ -15,6 +15,7 @@ import {
   type AlertChanges,
   type AlertObservation,
 } from '../../../notifications/news-and-reminders.ts';
+import { readReceiverProblems } from '../../../engine/records/receiver-file.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
 import { readInventory } from '../../../engine/inventory/inventory-file.ts';
@@ -59,7 +60,7 @@ function getPath(run: string): string {
 async function readMachineConditions(store: StateStore): Promise<MachineConditions> {
   const records = await readMachineRecords(store);
   return {
-    problems: listOpenProblems(records),
+    problems: [...listOpenProblems(records), ...(await readReceiverProblems(store))],
     leftSnapshots: listSnapshotsLeftToOwner(records),
     rolledBack: records.flatMap(({ title, lastTurn }) => (lastTurn?.result === 'rolled-back' ? title : [])),
   };

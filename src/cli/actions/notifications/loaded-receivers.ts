@@ -62,6 +62,19 @@ export function createNotificationReceiverSet(
   };
 }
 
+/** Makes one delivery attempt. It fails with the reason if the receiver's secrets could not be read. */
+export function deliverByName(
+  loaded: NotificationReceiverSet,
+  name: string,
+  message: NotificationMessage,
+  renderReport?: HtmlRunReportLoader,
+): Promise<DeliveryResult> {
+  const receiver = loaded.receivers.find((candidate) => candidate.name === name);
+  if (receiver !== undefined) return loaded.deliver(receiver, message, renderReport);
+  const problems = loaded.problems.filter(({ path: [group, one] }) => group === 'receivers' && one === name);
+  return Promise.resolve({ kind: 'refused', why: loaded.redact(problems.map(({ what }) => what).join('; ')) });
+}
+
 /** Removes all configured secrets from a message, so that one receiver's secret is never sent to another receiver. */
 export function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
   const { outcome, text, facts, plain } = message;
