@@ -128,15 +128,16 @@ export const heldPackagesQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** These variables disable prompts and pagers, and make needrestart list services instead of restarting them. */
+/**
+ * These variables disable prompts and pagers, and make needrestart list services instead of restarting them. ucf then keeps edited files
+ * without asking. `UCF_FORCE_CONFFOLD` must not be set, because Debian 12's ucf would also keep the files that nobody has edited.
+ */
 export const aptUpgradeEnvironment = {
   LC_ALL: 'C',
   DEBIAN_FRONTEND: 'noninteractive',
   APT_LISTCHANGES_FRONTEND: 'none',
   DEBIAN_PRIORITY: 'critical',
   NEEDRESTART_MODE: 'l',
-  // ucf manages configuration files that dpkg does not track, and has its own prompts.
-  UCF_FORCE_CONFFOLD: '1',
 } as const;
 
 /**
