@@ -31,17 +31,21 @@ export interface CurrentAddresses {
   readonly internal?: readonly string[];
 }
 
+/** Docker gives its bridges these addresses by default. That decides only if the machine's interfaces cannot be read. */
+const dockerGateway = /^172\.(1[7-9]|2\d|3[01])\.0\.1$/;
+
 /**
  * A port may move to another socket that its clients reach, as from `0.0.0.0:22` to `*:22` when `ssh.socket` takes over. It may change its
- * address only if the machine has, as with a new DHCP lease.
+ * address only if the machine has, as with a new DHCP lease, and only to one that the machine has on the LAN.
  */
 export function isPortStillOpen(socket: string, current: readonly string[], { all, internal = [] }: CurrentAddresses = {}): boolean {
   if (current.includes(socket)) return true;
   const before = parseSocket(socket);
   const mayChangeAddress = before.isWildcard || all?.includes(before.address) === false;
+  const isExternal = (address: string): boolean => !internal.includes(address) && (all?.includes(address) ?? !dockerGateway.test(address));
   const isReached = (now: Socket): boolean => {
     if (now.isLocal || (before.acceptsIpv4 && !now.acceptsIpv4)) return false;
-    return now.isWildcard || now.address === before.address || (mayChangeAddress && !internal.includes(now.address));
+    return now.isWildcard || now.address === before.address || (mayChangeAddress && isExternal(now.address));
   };
   return current.some((other) => getPortNumber(other) === before.port && (before.isLocal || isReached(parseSocket(other))));
 }

@@ -116,6 +116,13 @@ const rows: readonly (readonly [title: string, expected: string, before: Machine
   ['the end of an FTP transfer', 'healthy', { name: 'vsftpd', owner: 'users:(("vsftpd",pid=8,fd=6))' }, tcp()],
   ['a port that is left on link-local', 'broken after 20 min', { tcp: ['192.0.2.5:53'] }, tcp('[fe80::1]%eth0:53')],
   ["a port that is left on Docker's bridge", 'broken after 20 min', also('docker0 172.17.0.1'), tcp('172.17.0.1:80')],
+  ['a port that is left on a bridge without its address', 'broken after 20 min', {}, tcp('172.17.0.1:80')],
+  [
+    "a port on the LAN and on Docker's bridge that loses the first",
+    'broken after 20 min',
+    { ...also('docker0 172.17.0.1'), tcp: ['192.0.2.5:80', '172.17.0.1:80'] },
+    tcp('172.17.0.1:80'),
+  ],
   ['a port that is left on IPv6', 'broken after 20 min', {}, tcp('[::]:80')],
   ['a port on the wrong network', 'broken after 20 min', { ...also('eth1 10.0.0.5'), tcp: ['192.0.2.5:53'] }, tcp('10.0.0.5:53')],
   ['a dead WireGuard', 'broken after 20 min', wireGuard, { ...booted, udp: [] }],

@@ -20,6 +20,7 @@ for (const [before, now, isOpen] of [
   ['192.0.2.5%eth0:80', '192.0.2.5:80', true],
   ['192.0.2.5:80', '192.0.2.6:80', false],
   ['[::]:80', '[::1234]:80', true],
+  ['0.0.0.0:80', '172.17.0.1:80', false],
 ] as const)
   test(`calls ${before} ${isOpen ? 'open' : 'closed'} if the machine listens on ${now}`, () =>
     assert.equal(isPortStillOpen(before, ['*:1', now]), isOpen));
