@@ -38,10 +38,20 @@ printf '%s\\n' "$tables" | awk '
   line == 5 { shown = installed != "(none)" && $1 != "***" && $1 "" != candidate ""; if (shown) print name, installed, candidate }
   line >= 5 && shown'`;
 
+/** No real machine has this many, and each costs time and room in the inventory. */
+const maxPinnedUpdates = 5000;
+
 export const pinnedFixesQuery: Query<readonly PinnedUpdate[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'sh', '-c', aptPolicyScript, 'apt-policy'),
-  (text, source) => (text.trim() === '' ? [] : selectPinnedUpdates(parsePolicy(text, source))),
+  (text, source) => {
+    const updates = text.trim() === '' ? [] : selectPinnedUpdates(parsePolicy(text, source));
+    if (updates.length > maxPinnedUpdates) throw createUnparsableOutputError(source, `at most ${maxPinnedUpdates} pinned updates`, text);
+    return updates;
+  },
 );
+
+/** A derivative has two or three, and each offered version is compared with all of them. */
+const maxCodenames = 8;
 
 function parsePolicy(text: string, source: CommandOutputOrigin): AptPolicy {
   const [pins = '', release = '', repositoryList = '', tables] = text.split(/^==$/m);
@@ -52,7 +62,7 @@ function parsePolicy(text: string, source: CommandOutputOrigin): AptPolicy {
       const [place, patterns] = matchOutputOrThrow(line.trim(), /^([\w./:-]{1,300}):Package:(.*)$/i, 'a pin', source);
       return { place, patterns: patterns.trim().split(/\s+/) };
     }),
-    codenames: Array.from(release.matchAll(/CODENAME=["']?([a-z]+)/g), ([, name = '']) => name),
+    codenames: Array.from(release.matchAll(/CODENAME=["']?([a-z]+)/g), ([, name = '']) => name).slice(0, maxCodenames),
     packages: tables
       .split(/\n(?=\S)/)
       .filter((table) => table.trim() !== '')

@@ -1,6 +1,6 @@
 /** Tells the pins that keep a security fix away from those that only choose between repositories. */
 import type { KeptBackFix } from '../inventory/inventory.ts';
-import { formatShortList } from '../text/format.ts';
+import { formatList, formatShortList } from '../text/format.ts';
 import { isProxmoxKernelPackage, stripArchitecture } from './package-set.ts';
 import { compareVersions } from './version.ts';
 
@@ -37,6 +37,7 @@ export interface PinnedUpdate extends KeptBackFix {
 }
 
 export function selectPinnedUpdates({ pins, codenames, packages }: AptPolicy): readonly PinnedUpdate[] {
+  const locatePin = createPinLocator(pins);
   return packages.flatMap((policy): readonly PinnedUpdate[] => {
     const { name, installed, candidate } = policy;
     const allowed = compareVersions(candidate, installed) > 0 ? candidate : installed;
@@ -46,9 +47,7 @@ export function selectPinnedUpdates({ pins, codenames, packages }: AptPolicy): r
     if (to === undefined) return [];
     // The changelog of a kernel's metapackage is not read, and every kernel counts as a fix.
     const isFix = to === fix || name.startsWith('linux-image-');
-    return [
-      { name, from: installed, to, pinnedIn: locatePin(stripArchitecture(name), pins), ...(isFix ? {} : { unclassifiedAfter: allowed }) },
-    ];
+    return [{ name, from: installed, to, pinnedIn: locatePin(stripArchitecture(name)), ...(isFix ? {} : { unclassifiedAfter: allowed }) }];
   });
 }
 
@@ -103,14 +102,25 @@ function getVendor({ origin }: PolicyRepository): string {
   return origin.startsWith('UbuntuESM') ? 'Ubuntu' : origin;
 }
 
+/** Naming all files for each package would take quadratic time. */
+const maxPlacesPerPattern = 6;
+
 /** apt does not say which pin has decided. Those that name the package come first, then those whose pattern may cover it. */
-function locatePin(name: string, pins: AptPolicy['pins']): string {
-  const namesPackage = (pattern: string): boolean => {
-    const [start = '', rest] = pattern.replace(/^src:/, '').replace(/:.*/, '').split(/[*?[]/, 2);
-    return rest === undefined ? start === name : start !== '' && name.startsWith(start);
-  };
-  const naming = pins.filter(({ patterns }) => patterns.some(namesPackage));
+function createPinLocator(pins: AptPolicy['pins']): (name: string) => string {
+  // The keys are a package's name, or the beginning of a pattern followed by an asterisk.
+  const placesByPattern = new Map<string, string[]>();
+  for (const { place, patterns } of pins)
+    for (const pattern of patterns) {
+      const [start = '', rest] = pattern.replace(/^src:/, '').replace(/:.*/, '').split(/[*?[]/, 2);
+      const key = rest === undefined ? start : `${start}*`;
+      const places = placesByPattern.get(key) ?? [];
+      if (places.length < maxPlacesPerPattern && !places.includes(place)) placesByPattern.set(key, [...places, place]);
+    }
   const possible = pins.filter(({ patterns }) => patterns.some((pattern) => /^(src:|[*?[/])/.test(pattern)));
-  const likeliest = [naming, possible].find(({ length }) => length > 0) ?? pins;
-  return formatShortList([...new Set(likeliest.map(({ place }) => place))]);
+  const fallback = formatShortList([...new Set((possible.length > 0 ? possible : pins).map(({ place }) => place))]);
+  return (name) => {
+    const keys = [name, ...Array.from(name, (_, index) => `${name.slice(0, name.length - index)}*`)];
+    const places = new Set(keys.flatMap((key) => placesByPattern.get(key) ?? []));
+    return places.size === 0 ? fallback : formatList([...places].slice(0, maxPlacesPerPattern));
+  };
 }
