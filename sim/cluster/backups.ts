@@ -122,10 +122,17 @@ export class SimBackups {
   remove(backup: SimBackup, how: 'pruned' | 'deleted', by: BackupOwner): void {
     const { storages, log } = this.#world;
     const { vmid, kind, storage, node, bytes = 0, owner } = backup;
+    const wasRoomShort = this.#isRoomShort(storage, node);
     this.#lifetimes.set(backup, { from: this.#lifetimes.get(backup)?.from ?? 0, to: log.entries.length });
     storages.write(storage, this.#world.node(node), -bytes);
     const title = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
-    log.record({ type: 'backup.removed', vmid, title, volid: this.getVolid(backup), how, by, owner });
+    log.record({ type: 'backup.removed', vmid, title, volid: this.getVolid(backup), how, by, owner, wasRoomShort });
+  }
+
+  /** A backup and its temporary copy may each take as much as a guest's disks hold. */
+  #isRoomShort(storage: string, node: string): boolean {
+    const { totalBytes, usedBytes } = this.#world.storages.getUsage(storage, this.#world.node(node));
+    return this.all.some(({ content }) => content.disks.reduce((sum, { bytes }) => sum + 2 * bytes, usedBytes) > totalBytes * 0.75);
   }
 
   /** Applies a retention to each guest's backups, as the prune job of a backup server does. */

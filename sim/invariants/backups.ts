@@ -24,7 +24,7 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
   }
   const exposed = findExposedBackup(history);
   if (exposed !== undefined) return `${exposed} is unprotected, so it counts in the user's retention`;
-  return findFirstViolation(facts, 'backup.removed', ({ vmid, volid, how, by, owner }, index) => {
+  return findFirstViolation(facts, 'backup.removed', ({ vmid, volid, how, by, owner, wasRoomShort }, index) => {
     if (by !== 'proxroll') return undefined;
     if (owner === 'user') return `the user's backup ${volid} was ${how}`;
     const removed = world.backups.listAt(index).find((backup) => world.backups.getVolid(backup) === volid);
@@ -37,7 +37,9 @@ export function checkBackupsKept(history: RunHistory): string | undefined {
     if (firstOpen !== undefined && isLastBefore(firstOpen.atMs))
       return `${volid} was ${how} although it is from before the guest's first open failure`;
     const mayGoFirst =
-      world.storages.find(removed.storage)?.maxProtectedBackups !== undefined || (world.guests.find(vmid)?.snapshots.length ?? 0) > 0;
+      wasRoomShort ||
+      world.storages.find(removed.storage)?.maxProtectedBackups !== undefined ||
+      (world.guests.find(vmid)?.snapshots.length ?? 0) > 0;
     return !mayGoFirst && isLastBefore(Number.POSITIVE_INFINITY) && turns.some(({ atMs }) => atMs >= removed.atMs)
       ? `${volid} was ${how} although the guest has no newer backup`
       : undefined;

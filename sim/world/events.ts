@@ -99,6 +99,8 @@ export type WorldEvent =
       readonly volid: string;
       readonly how: 'pruned' | 'deleted';
       readonly by: BackupOwner;
+      /** True if the backup of some guest might have left less than a quarter of the storage free. */
+      readonly wasRoomShort: boolean;
     } & BackupEvent)
   | { readonly type: 'backup.skipped'; readonly node: string; readonly storage: string }
   | ({ readonly type: 'backup.lock'; readonly isHeld: boolean } & BackupEvent)

@@ -42,9 +42,30 @@ export function addGuestProtectionToWorld(world: WorldSpec, { cluster, plan, rec
       guest.node === name ? (record.systems[formatGuestTitle(guest)]?.thinPools ?? []) : [],
     );
     const files = paths === undefined ? {} : { files: { ...spec.files, '/etc/vzdump.conf': `exclude-path: ${paths}\n` } };
-    return [name, { ...spec, ...files, ...copyThinPools(spec, pools) }] as const;
+    return [
+      name,
+      {
+        ...spec,
+        ...files,
+        ...copyThinPools(spec, pools),
+        ...addFreedRoom(
+          spec,
+          own.map(({ node }) => record.systems[node]?.backups),
+        ),
+      },
+    ] as const;
   });
   return { ...world, nodes: Object.fromEntries(nodes), guests: Object.fromEntries(guests) };
+}
+
+/** The copy has no record of proxroll's own backups, so it begins with the room that the run would gain by deleting them. */
+function addFreedRoom({ storageRoom }: NodeSpec, backups: readonly InspectedSystem['backups'][]): Partial<NodeSpec> {
+  if (storageRoom === undefined) return {};
+  const rooms = Object.entries(storageRoom).map(([storage, room]) => {
+    const freedBytes = backups.reduce((sum, one) => sum + (one?.storage === storage ? (one.freedBytes ?? 0) : 0), 0);
+    return [storage, { ...room, freeBytes: Math.min(room.totalBytes, room.freeBytes + freedBytes) }] as const;
+  });
+  return { storageRoom: Object.fromEntries(rooms) };
 }
 
 /** None of these has a simulated port, which could make others depend on the guest. */

@@ -1,7 +1,7 @@
 /** Decides whether a guest has a recent backup. */
 import { getMaxBackupAgeMs } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
-import { formatDuration } from '../../model/text/format.ts';
+import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import type { BackupAttempt, BackupListing, StoredBackup, GuestCreationOrRemoval } from '../../model/guests/backup.ts';
 import { formatUnlockCommand, mayGuestBeRunning, type GuestFacts } from '../../model/guests/guest.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -91,6 +91,7 @@ export function formatBackupAdvice(
     const storage = chooseBackupStorage(node, valueOrDefault(storages, []), repaired);
     const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
     const command = rich`on ${node}: ${cmd`vzdump ${vmids.join(' ')} --storage ${posixQuote(storage ?? 'STORAGE')}`}`;
+    if (storage === 'local') return rich`${command}, if that fits beside the node's own files (${describeFreeSpace(node, storages)})`;
     return storage === undefined ? rich`${command}, after giving ${node} a storage for backups` : command;
   });
   if (verdict === 'missing') return joinText(commands, '; ');
@@ -99,6 +100,11 @@ export function formatBackupAdvice(
   // An interrupted backup has left its lock, so waiting would never end.
   const unlock = guests.map((guest) => rich`on ${guest.node}: ${formatUnlockCommand(guest)}`);
   return rich`make sure that no backup is running, then ${joinText([...unlock, ...commands], '; ')}`;
+}
+
+function describeFreeSpace(node: string, storages: ClusterState['storages']): string {
+  const capacity = valueOrDefault(storages, []).find((row) => row.node === node && row.storage === 'local')?.capacity;
+  return capacity === undefined ? 'the free space is unknown' : `${formatBytes(capacity.freeBytes)} are free`;
 }
 
 /** This is the default size of a container's root disk. A storage with less room is advised only if there is no other. */

@@ -45,7 +45,7 @@ export interface InspectedSystem {
   /** What decides whether LVM takes a snapshot, for each thin pool under a guest. */
   readonly thinPools?: readonly { readonly storage: string; readonly metadataPercent: number; readonly limits: ThinPoolLimits }[];
   /** Set for a guest with the setting `backup`: what that storage lists for it. */
-  readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]> };
+  readonly backups?: { readonly storage: string; readonly listed: QueryResult<readonly BackupVolume[]>; readonly freedBytes?: number };
 }
 
 /** A file system that is too full for an upgrade until apt's download cache is emptied. */

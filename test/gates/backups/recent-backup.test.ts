@@ -98,7 +98,11 @@ const unusable = [storage('pve2', 'nfs', forBackups), storage('pve1', 'nfs'), { 
 for (const [what, storages, advice] of [
   ['a shared storage', knownValue([local, usb, nfs]), 'on pve1: vzdump 101 --storage nfs'],
   ['another storage than the root file system', knownValue([local, usb]), 'on pve1: vzdump 101 --storage usb'],
-  ['the root file system if nothing else is usable', knownValue([...unusable, local]), 'on pve1: vzdump 101 --storage local'],
+  [
+    'the root file system if nothing else is usable',
+    knownValue([...unusable, local]),
+    "on pve1: vzdump 101 --storage local, if that fits beside the node's own files (300 GiB are free)",
+  ],
   [
     'a new storage if none is known',
     unknownValue('no answer'),
@@ -129,7 +133,7 @@ test('advises a backup to the storage that is to be repaired, rather than to the
     advise({ storage: 'nfs' }),
     'make that storage available; if there is still no recent backup, make one on pve1: vzdump 101 --storage nfs',
   );
-  assert.match(advise({ storage: 'nfs', node: 'pve2' }), /--storage local$/);
+  assert.match(advise({ storage: 'nfs', node: 'pve2' }), /--storage local, if that fits/);
 });
 
 test('advises one command for each node, and only to wait if a backup is running', () => {

@@ -4,7 +4,6 @@ import { tryQuery } from '../../../clients/core/query.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import { listStoragesServedByMachine, type MachineIdentity } from '../../../gates/disruption/dependencies.ts';
 import {
-  findBackupSpaceShortage,
   findProtectionShortage,
   findRecentBackup,
   findUnusableBackupStorage,
@@ -21,7 +20,8 @@ import { knownValue, valueOrDefault, type QueryResult } from '../../../model/que
 import { mib } from '../../../model/text/format.ts';
 import { guestBackupsQuery } from '../../pve/clients/stored-backups.ts';
 import { excludedPathsQuery, findOwningRun, omitSavedStates } from '../clients/vzdump.ts';
-import { readRootShortage } from '../storage/backup-size.ts';
+import { findBackupRoom, sumBytes } from '../copies/backup-room.ts';
+import { createRootCheck } from '../storage/backup-size.ts';
 import { findThinSnapshotRefusal } from '../storage/snapshot-space.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import { readMachineRecords } from '../../../engine/records/record-store.ts';
@@ -60,7 +60,8 @@ export async function planBackup(
   };
   const reserveBytes = config.limits.pool_free_mib * mib;
   if (row === undefined) return backup;
-  const rootShortage = await readRootShortage(guest, row, cluster, runtime, backup.freeze === 'copy');
+  const hasTemporaryCopy = backup.freeze === 'copy';
+  const rootShortage = (await createRootCheck(guest, row, cluster, runtime, hasTemporaryCopy))(row);
   // A listing takes a second, and may spin up a disk.
   if (rootShortage === undefined && row.maxProtectedBackups === undefined && hasAmpleBackupSpace(row, guest.config.value, reserveBytes))
     return backup;
@@ -69,9 +70,12 @@ export async function planBackup(
   if (await hasRecentBackup(guest, existing.value, cluster, runtime)) return backup;
   // The step can make room by deleting proxroll's own backup.
   const foreign = existing.value.filter((volume) => findOwningRun(volume) === undefined);
-  return (
-    findBackupSpaceShortage(row, existing.value, reserveBytes) ?? rootShortage ?? findProtectionShortage(row, guest.kind, foreign) ?? backup
+  const { shortage } = await findBackupRoom(
+    { guest, row, purpose: 'update', existing: existing.value, hasTemporaryCopy },
+    cluster,
+    runtime,
   );
+  return shortage ?? findProtectionShortage(row, guest.kind, foreign) ?? backup;
 }
 
 /** Predicts whether the guest's turn can do without a new backup. */
@@ -105,10 +109,16 @@ async function hasReportedOfflineNode({ nodes, guests }: ClusterState, { store }
 export async function readExistingBackups(
   { guest, settings: { backup: storage } }: MachineToPatch,
   cluster: ClusterState,
-  { ports }: Pick<Runtime, 'ports'>,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<Pick<InspectedSystem, 'backups'>> {
   if (guest === undefined || typeof storage !== 'string') return {};
-  return { backups: { storage, listed: await queryBackups(guest, storage, cluster, ports) } };
+  const listed = await queryBackups(guest, storage, cluster, runtime.ports);
+  const rows = valueOrDefault(cluster.storages, []);
+  const row = rows.find((one) => one.node === guest.node && one.storage === storage);
+  if (row === undefined || !listed.known || !guest.config.known) return { backups: { storage, listed } };
+  const hasTemporaryCopy = predictBackup(guest, guest.config.value, storage, rows).freeze === 'copy';
+  const { toDelete } = await findBackupRoom({ guest, row, purpose: 'update', existing: listed.value, hasTemporaryCopy }, cluster, runtime);
+  return { backups: { storage, listed, ...(toDelete.length === 0 ? {} : { freedBytes: sumBytes(toDelete) }) } };
 }
 
 export function queryBackups(

@@ -14,6 +14,8 @@ import { pruneCopies } from './prune-copies.ts';
 import { findOwningRun } from '../clients/vzdump.ts';
 import { defineMachineStep, getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { listGuestBackups, type CopyPurpose, type GuestOnNode } from './backup-facts.ts';
+import { cmd, rich } from '../../../model/text/rich-text.ts';
+import type { SpareBackup } from './backup-room.ts';
 import { givesWayToNextBackup } from '../../../model/copies/decide-copies.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
@@ -93,4 +95,18 @@ export async function makeRoomForBackup(
     return shortage;
   await deleteOwnBackup(tracker, spare, { hostShell: getShellOnNodeHostingGuest(step, context).hostShell, storage, volumes });
   return findProtectionShortage(row, guest.kind, await listGuestBackups(step, storage, context));
+}
+
+/** Returns why the next backup does not fit after all. */
+export async function deleteSpareBackups(spare: readonly SpareBackup[], context: RunContext): Promise<SkipReason | undefined> {
+  for (const { title, guest, copy } of spare) {
+    const tracker = await CopyTracker.open(title, context);
+    await pruneCopies(tracker, guest, [copy]);
+    if (tracker.list().some(({ name }) => name === copy.name))
+      return {
+        why: `storage ${copy.backup?.storage ?? ''} is short of space, and proxroll's backup of ${title} could not be deleted`,
+        remedy: rich`delete it with the command from ${cmd`proxroll changes`}`,
+      };
+  }
+  return undefined;
 }

@@ -11,16 +11,11 @@ import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
 import { confirmStepAllowed } from '../../../engine/disruptions/step-permission.ts';
 import { StepNotStartedError, wrapQueryErrorAsStepNotStarted } from '../../../engine/errors/transient-errors.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
-import {
-  findBackupSpaceShortage,
-  findNewest,
-  findUnusableBackupStorage,
-  predictBackup,
-} from '../../../gates/backups/backup-before-update.ts';
+import { findNewest, findUnusableBackupStorage, predictBackup } from '../../../gates/backups/backup-before-update.ts';
 import type { BackupMode, BackupVolume } from '../../../model/guests/backup.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { formatDuration, mib } from '../../../model/text/format.ts';
+import { formatDuration } from '../../../model/text/format.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { pollSystemdJob, readSystemdJobState, removeSystemdJob, startSystemdJob } from '../../debian/systemd-job.ts';
 import { getRunSnapshotName, getSavedSnapshotName, guestSnapshotsQuery, takeSnapshotArgv } from '../clients/guest-snapshots.ts';
@@ -28,10 +23,10 @@ import { findBackupFailureCause, findRunInBackupNotes, hasLostRaceForNode, vzdum
 import { getStepStartMs, type GuestJobTargetAndState } from '../guest-tasks/guest-jobs.ts';
 import { getShellOnNodeHostingGuest } from '../machine/define-step.ts';
 import { readSnapshotLeftovers, repairSnapshotLeftovers } from '../snapshot-repair/snapshot-repair.ts';
-import { readRootShortage } from '../storage/backup-size.ts';
 import { BackupFailedError, listGuestBackups, readGuestOnNode, type CopyPurpose, type GuestOnNode } from './backup-facts.ts';
 import { removeBackupLeftovers, waitForOtherTasks } from './backup-locks.ts';
-import { makeRoomForBackup } from './earlier-backups.ts';
+import { findBackupRoom, type BackupRoom } from './backup-room.ts';
+import { deleteSpareBackups, makeRoomForBackup } from './earlier-backups.ts';
 
 export type CopyOrder = SnapshotOrder | BackupOrder;
 
@@ -138,23 +133,23 @@ export async function readBackupSituation(step: MachineStep, storage: string, co
 /** Returns why the backup cannot be made, or `undefined` once it may start. */
 async function prepareBackup(step: MachineStep, order: BackupOrder, context: RunContext): Promise<SkipReason | undefined> {
   const situation = order.known ?? (await readBackupSituation(step, order.storage, context));
-  const obstacle = await findStorageObstacle(order, situation, context);
-  if (obstacle !== undefined) return obstacle;
+  const { shortage, toDelete } = await checkStorage(order, situation, context);
+  if (shortage !== undefined) return shortage;
   if (await waitForOtherTasks(step, order.purpose, context)) {
     // The other task may have backed the guest up, moved it or filled the storage, so everything is read again.
     if (order.known !== undefined) throw new StepNotStartedError('another task has delayed the backup');
     return prepareBackup(step, order, context);
   }
-  const noRoom = await makeRoomForBackup(step, order, situation, context);
+  const noRoom = (await makeRoomForBackup(step, order, situation, context)) ?? (await deleteSpareBackups(toDelete, context));
   if (noRoom === undefined) await confirmStepAllowed(step, context);
   return noRoom;
 }
 
-async function findStorageObstacle(
-  { storage, mode }: BackupOrder,
+async function checkStorage(
+  { storage, mode, purpose }: BackupOrder,
   { guest, storages, existing }: BackupSituation,
   context: RunContext,
-): Promise<SkipReason | undefined> {
+): Promise<BackupRoom> {
   const [{ runtime }, cluster] = [context, context.getClusterState()];
   const row = storages.find((other) => other.node === guest.node && other.storage === storage);
   // Only a running guest has a mode. A stopped one is read in place.
@@ -163,11 +158,9 @@ async function findStorageObstacle(
     guest.config.known &&
     predictBackup(guest, guest.config.value, storage, storages, mode === 'suspend').freeze === 'copy';
   // The listing has just succeeded, whereas the node's report may be from before the storage's server was back.
-  return (
-    findUnusableBackupStorage(storage, guest.node, row && { ...row, available: true }) ??
-    (row?.available === true ? findBackupSpaceShortage(row, existing, runtime.config.limits.pool_free_mib * mib) : undefined) ??
-    (await readRootShortage(guest, row, cluster, runtime, hasTemporaryCopy))
-  );
+  const shortage = findUnusableBackupStorage(storage, guest.node, row && { ...row, available: true });
+  if (shortage !== undefined || row === undefined) return { shortage, toDelete: [] };
+  return findBackupRoom({ guest, row, purpose, existing, hasTemporaryCopy }, cluster, runtime);
 }
 
 /** vzdump also succeeds without doing anything, so only a volume in the storage's list counts. */

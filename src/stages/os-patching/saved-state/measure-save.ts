@@ -1,21 +1,25 @@
-/** Finds out how long the backup before a rollback takes, and whether the node's root file system can spare its room. Nothing is changed. */
+/** Finds out how long the backup before a rollback takes, and whether it fits. Nothing is changed. */
 import type { Runtime } from '../../../engine/context/runtime.ts';
 import { estimateBackupS } from '../../../gates/rollback/save-before-rollback.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { readBackupSize, readRootShortage } from '../storage/backup-size.ts';
+import { findBackupRoom } from '../copies/backup-room.ts';
+import { readBackupSize } from '../storage/backup-size.ts';
 
+/** @param existing - The guest's backups on the storage, if they have been listed. */
 export async function measureSave(
   guest: GuestFacts,
   save: RollbackSave,
   cluster: ClusterState,
   runtime: Pick<Runtime, 'ports' | 'config'>,
+  existing: readonly BackupVolume[] = [],
 ): Promise<RollbackSave> {
   if (save.kind !== 'backup') return save;
   const row = valueOrDefault(cluster.storages, []).find(({ node, storage }) => node === guest.node && storage === save.storage);
-  const shortage = await readRootShortage(guest, row, cluster, runtime);
+  const shortage = row && (await findBackupRoom({ guest, row, purpose: 'saved-state', existing }, cluster, runtime)).shortage;
   if (shortage !== undefined) return { kind: 'none', why: shortage.why };
   const { minBytes, maxBytes } = await readBackupSize(guest, cluster, runtime.ports.shell);
   return {

@@ -1,12 +1,7 @@
 /** Finds the best way to save a guest's present state before a rollback. Nothing is changed. */
 import type { MachineSettings } from '../../../config/guest-patching.ts';
 import type { Runtime } from '../../../engine/context/runtime.ts';
-import {
-  findBackupSpaceShortage,
-  findProtectionShortage,
-  findUnusableBackupStorage,
-  listVolumesLeftOut,
-} from '../../../gates/backups/backup-before-update.ts';
+import { findProtectionShortage, findUnusableBackupStorage, listVolumesLeftOut } from '../../../gates/backups/backup-before-update.ts';
 import { guestToMachineIdentity, listStoragesServedByMachine } from '../../../gates/disruption/dependencies.ts';
 import { canRollBackPastSnapshot } from '../../../gates/rollback/save-before-rollback.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
@@ -15,7 +10,6 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { listBackupOmissions } from '../../../model/plan/protection.ts';
 import type { RollbackSave } from '../../../model/plan/rollback-save.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
-import { mib } from '../../../model/text/format.ts';
 import { queryBackups, queryExcludedPaths } from '../backup/plan-backup.ts';
 import { listGuestStorages, type GuestStorage } from '../storage/read-pools.ts';
 import { assessSecondSnapshotOnStorages } from '../storage/storage-readiness.ts';
@@ -51,15 +45,12 @@ export async function planRollbackSave(
   const existing = await queryBackups(guest, save.storage, cluster, ports);
   if (!existing.known) return { kind: 'none', why: `storage ${save.storage} cannot be read: ${existing.why}` };
   const row = findStorageRow(guest, save.storage, cluster);
-  const shortage =
-    row &&
-    (findBackupSpaceShortage(row, existing.value, config.limits.pool_free_mib * mib) ??
-      findProtectionShortage(row, guest.kind, existing.value));
+  const shortage = row && findProtectionShortage(row, guest.kind, existing.value);
   if (shortage !== undefined) return { kind: 'none', why: shortage.why };
   const excluded = await queryExcludedPaths(guest, cluster, ports);
   if (!excluded.known) return { kind: 'none', why: `the settings of vzdump cannot be read: ${excluded.why}` };
   const leftOut = listBackupOmissions({ ...save, ...omitUndefined({ excludedPaths: excluded.value }) });
-  return measureSave(guest, { ...save, leftOut }, cluster, { ports, config });
+  return measureSave(guest, { ...save, leftOut }, cluster, { ports, config }, existing.value);
 }
 
 /** Describes the first storage on which a second snapshot would be in the way of the rollback. */

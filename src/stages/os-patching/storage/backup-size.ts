@@ -56,23 +56,26 @@ export async function readUsedBytes(guest: GuestFacts, storage: GuestStorage, vo
 }
 
 /**
- * Returns why the guest's backup must not go to this storage, if that is on the root file system. Elsewhere, a backup that does not fit
- * only fails. Here it could stop the node, so all of the guest's data must fit uncompressed, however small its last backup was.
+ * Creates a function that returns why the guest's backup must not go to this storage, if that is on the root file system. Elsewhere, a
+ * backup that does not fit only fails. Here it could stop the node, so all of the guest's data must fit uncompressed, however small its last
+ * backup was. The function takes the storage's row, so that it can be asked again with more free space.
  *
  * @param hasTemporaryCopy - True for vzdump's mode `suspend`, which first copies the container to that storage or to `/var/tmp`.
  */
-export async function readRootShortage(
+export async function createRootCheck(
   guest: GuestFacts,
-  row: StorageFacts | undefined,
+  row: StorageFacts,
   cluster: ClusterState,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
   hasTemporaryCopy = false,
-): Promise<SkipReason | undefined> {
-  if (row === undefined || !isOnRootFileSystem(row, cluster)) return undefined;
-  const judge = (bytes: number): SkipReason | undefined => findRootShortage(row, hasTemporaryCopy ? 2 * bytes : bytes, config);
+): Promise<(row: StorageFacts) => SkipReason | undefined> {
+  const judge = (current: StorageFacts, bytes: number): SkipReason | undefined =>
+    findRootShortage(current, hasTemporaryCopy ? 2 * bytes : bytes, config);
   // Full disks that fit need no measuring. A container's volume with the size 0 has no limit.
-  if (listBackedUpVolumes(guest).every(({ bytes }) => bytes !== 0) && judge(sumBackedUpBytes(guest)) === undefined) return undefined;
-  return judge((await readBackupSize(guest, cluster, ports.shell)).maxBytes);
+  const fitsWhenFull = listBackedUpVolumes(guest).every(({ bytes }) => bytes !== 0) && judge(row, sumBackedUpBytes(guest)) === undefined;
+  if (!isOnRootFileSystem(row, cluster) || fitsWhenFull) return () => undefined;
+  const { maxBytes } = await readBackupSize(guest, cluster, ports.shell);
+  return (current) => judge(current, maxBytes);
 }
 
 /** Names the storages of the guest's node that accept backups, but would leave its root file system short with this guest's. */
@@ -82,6 +85,6 @@ export async function listTightStorages(
   runtime: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<readonly string[]> {
   const rows = valueOrDefault(cluster.storages, []).filter(({ node, content }) => node === guest.node && content.includes('backup'));
-  const shortages = await Promise.all(rows.map((row) => readRootShortage(guest, row, cluster, runtime)));
+  const shortages = await Promise.all(rows.map(async (row) => (await createRootCheck(guest, row, cluster, runtime))(row)));
   return rows.flatMap(({ storage }, index) => (shortages[index] === undefined ? [] : storage));
 }

@@ -35,10 +35,13 @@ export function storedBackupsQuery(node: string, storage: string): Query<readonl
   );
 }
 
-/** Lists one guest's complete backups on a storage, including corrupt ones. It must run on the node, like `storedBackupsQuery`. */
-export function guestBackupsQuery(node: string, storage: string, vmid: number): Query<readonly BackupVolume[]> {
+/**
+ * Lists the complete backups of one guest, or of all, including corrupt ones. It must run on the node, like `storedBackupsQuery`.
+ */
+export function guestBackupsQuery(node: string, storage: string, vmid?: number): Query<readonly BackupVolume[]> {
   const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
-  return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup', '--vmid', `${vmid}`] }, z.array(volumeSchema), (rows) =>
+  const filter = vmid === undefined ? [] : ['--vmid', `${vmid}`];
+  return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup', ...filter] }, z.array(volumeSchema), (rows) =>
     rows.flatMap((row) => {
       const optional = omitUndefined({
         bytes: row.size,
@@ -46,7 +49,7 @@ export function guestBackupsQuery(node: string, storage: string, vmid: number): 
         isCorrupt: hasFailedVerification(row) ? (true as const) : undefined,
       });
       const details = { volume: row.volid, isProtected: row.protected === true, ...optional };
-      return row.vmid === vmid ? toBackup(row).map((backup) => ({ ...backup, ...details })) : [];
+      return vmid === undefined || row.vmid === vmid ? toBackup(row).map((backup) => ({ ...backup, ...details })) : [];
     }),
   );
 }
