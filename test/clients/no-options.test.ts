@@ -29,6 +29,7 @@ import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots
 import {
   deleteBackupCommand,
   protectBackupCommand,
+  protectForeignBackupCommand,
   unprotectBackupCommand,
   vzdumpArgv,
 } from '../../src/stages/os-patching/clients/vzdump.ts';
@@ -224,6 +225,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   ),
   setGuestAgentOption: [(word) => setGuestAgentOption(at, 120, word)],
   protectBackupCommand: [(word) => protectBackupCommand(word, word, 'run'), (word) => protectBackupCommand('pve1', 'usb:a', word)],
+  protectForeignBackupCommand: [(word) => protectForeignBackupCommand(word, word)],
   unprotectBackupCommand: [(word) => unprotectBackupCommand(word, word)],
   deleteBackupCommand: [deleteBackupCommand],
   archivedConfigQuery: [restore.archivedConfigQuery],
@@ -329,6 +331,7 @@ const wordless = new Set([
     'guestSnapshotsQuery',
     'guestSnapshotStateQuery',
     'snapshotTreeQuery',
+    'restoredArchiveQuery',
     'snapshotSupportQuery',
   ],
   ...[

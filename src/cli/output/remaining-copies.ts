@@ -1,7 +1,7 @@
 /** Lists proxroll's snapshots and backups. Nothing else removes them once proxroll is gone. */
 import { isRemainingBackup } from '../../model/records/guest-copy.ts';
 import { decideCopies, type CopyVerdict } from '../../model/copies/decide-copies.ts';
-import { formatBackupRemoval } from '../../stages/os-patching/clients/vzdump.ts';
+import { formatBackupRemoval, formatProtectionRemoval } from '../../stages/os-patching/clients/vzdump.ts';
 import type { CliActions } from '../interfaces.ts';
 import type { CliSession } from '../session.ts';
 import { listOpenProblems } from '../../model/records/open-problems.ts';
@@ -72,6 +72,8 @@ function listBackupRemovals({ record: { title, isGone }, verdicts }: DecidedReco
     .filter(({ copy }) => isRemainingBackup(copy))
     .map((verdict) => {
       const { name = '', backup: { node } = { node: '' }, state } = verdict.copy;
+      if (state === 'held-foreign')
+        return rich`${title}, your own backup, protected until the guest is repaired; to end only that, on ${node}: ${formatProtectionRemoval(node, name)}`;
       // A turn may have relied on the administrator's own backup.
       const doubt = state === 'unchecked' ? ', if its notes name proxroll' : '';
       const why = isGone === true || state === 'unchecked' ? '' : `, ${describeCopyVerdict(verdict)}`;

@@ -10,7 +10,7 @@ import type { UnverifiedTurn } from '../records/turn-facts.ts';
 export function listHeldCopies({ copies = [], unverified = [], unfinished = [], recheck }: MachineRecord): readonly GuestCopy[] {
   const listCopiesBefore = (turn: Pick<UnverifiedTurn, 'copies'>): readonly GuestCopy[] => {
     const existing = turn.copies.flatMap((name) => copies.find((copy) => copy.name === name) ?? []);
-    // The administrator's retention may prune their backup at any time, so the last of our own stays beside it.
+    // The administrator may delete their backup at any time, so the last of our own stays beside it.
     return [...existing.slice(-1), ...existing.filter(isOwnCopy).slice(-1)];
   };
   const findFirst = (turns: readonly Pick<UnverifiedTurn, 'copies'>[]): readonly GuestCopy[] | undefined =>

@@ -10,8 +10,9 @@ import { richTextSchema } from '../text/command-ranges.ts';
  * - `undeletable`: it is proxroll's own, and its deletion has failed.
  * - `unconfirmed`: it looks like proxroll's own, but nothing proves that it may be deleted.
  * - `foreign`: the administrator has made it, or has taken it over.
+ * - `held-foreign`: it is the administrator's backup, which proxroll has protected until the guest is repaired.
  */
-const copyStates = ['unchecked', 'kept', 'unprotected', 'undeletable', 'unconfirmed', 'foreign'] as const;
+const copyStates = ['unchecked', 'kept', 'unprotected', 'undeletable', 'unconfirmed', 'foreign', 'held-foreign'] as const;
 
 /**
  * - `verified-update`: the snapshot from before an update that has passed. It gives way to whatever it would obstruct.
@@ -67,7 +68,7 @@ export function isSavedState({ retention }: CopyCheck): boolean {
   return retention?.reason === 'saved-state';
 }
 
-/** Returns true for a backup that proxroll may have made, and that no retention may ever remove. */
+/** Returns true for a backup that proxroll may have made or protected, and that no retention may ever remove. */
 export function isRemainingBackup({ name, backup, state }: GuestCopy): boolean {
   return backup !== undefined && name !== undefined && state !== 'foreign';
 }

@@ -88,12 +88,21 @@ export function protectBackupCommand(node: string, volume: string, run: string, 
   );
 }
 
+/** The notes stay as they are. */
+export function protectForeignBackupCommand(node: string, volume: string): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '1');
+}
+
 export function unprotectBackupCommand(node: string, volume: string): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', getVolumePath(node, volume), '--protected', '0');
 }
 
+export function formatProtectionRemoval(node: string, volume: string): RichText {
+  return cmd`pvesh set ${posixQuote(getVolumePath(node, volume))} --protected 0`;
+}
+
 export function formatBackupRemoval(node: string, volume: string): RichText {
-  return rich`${cmd`pvesh set ${posixQuote(getVolumePath(node, volume))} --protected 0`}; ${cmd`pvesm free ${posixQuote(volume)}`}`;
+  return rich`${formatProtectionRemoval(node, volume)}; ${cmd`pvesm free ${posixQuote(volume)}`}`;
 }
 
 /** Proxmox VE refuses to delete a protected backup. */

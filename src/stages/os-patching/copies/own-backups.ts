@@ -46,7 +46,7 @@ export async function identifyBackups(
     const run = findOwningRun(listed);
     const known = expected.find((copy) => copy.name === name);
     if (run === undefined) {
-      if (known !== undefined) await tracker.record(known, 'foreign');
+      if (known !== undefined && known.state !== 'held-foreign') await tracker.record(known, 'foreign');
       continue;
     }
     // Release 0.7.0 dropped a corrupt backup from the record, but the journal of its run still names it.
