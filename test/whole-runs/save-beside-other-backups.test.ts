@@ -62,23 +62,33 @@ test('an update waits for a backup that belongs to no job', async () => {
   assert.deepEqual([site.isPatched(110), site.isSaved(110)], [false, true]);
 });
 
-for (const [minutes, isSaved] of [
-  [18, true],
-  [90, false],
-] as const)
-  test(`a rollback ${isSaved ? 'waits for' : 'does not outwait'} a backup of ${minutes} minutes that begins during the update`, async () => {
-    const site = await install();
-    site.publish(110);
-    site.breakAtUpgrade(110);
-    let saveMs = Number.NaN;
-    site.program.onRunEvent = (event) => {
-      if (event.type === 'step.done' && event.step.endsWith('/snapshot')) site.backUpByHand(minutes);
-      if (event.type === 'step.done' && event.step.endsWith('/save-state')) saveMs = event.tookMs;
-    };
-    await site.until(11, '08:00');
-    assert.deepEqual([site.isPatched(110), site.isSaved(110)], [false, isSaved]);
-    assert.ok(saveMs < 3 * minuteMs, `the guest was stopped for ${saveMs} ms`);
-  });
+async function breakBesideBackup(minutes: number) {
+  const site = await install();
+  site.publish(110);
+  site.breakAtUpgrade(110);
+  let saveMs = Number.NaN;
+  site.program.onRunEvent = (event) => {
+    if (event.type === 'step.done' && event.step.endsWith('/snapshot')) site.backUpByHand(minutes);
+    if (event.type === 'step.done' && event.step.endsWith('/save-state')) saveMs = event.tookMs;
+  };
+  await site.until(11, '08:00');
+  return { site, saveMs };
+}
+
+test('a rollback waits for a backup of 18 minutes that begins during the update', async () => {
+  const { site, saveMs } = await breakBesideBackup(18);
+  assert.deepEqual([site.isPatched(110), site.isSaved(110)], [false, true]);
+  assert.ok(saveMs < 3 * minuteMs, `the guest was stopped for ${saveMs} ms`);
+});
+
+test('a rollback is left to the owner if that backup takes 90 minutes, and then saves', async () => {
+  const { site } = await breakBesideBackup(90);
+  assert.deepEqual([site.isPatched(110), site.hasShutDown()], [true, false]);
+  assert.match((await site.program.calls(['status'])).out, /proxroll rollback (110|wiki)/);
+  assert.equal((await site.program.calls(['rollback', 'wiki', '--yes'])).exit, 0);
+  await site.program.ends();
+  assert.deepEqual([site.isPatched(110), site.isSaved(110)], [false, true]);
+});
 
 test('guests that break together are saved one after the other', async () => {
   const slow = (name: string) => ({ ...container(name, 'pve1'), storage: 'tank', backupMs: 8 * minuteMs });

@@ -61,7 +61,7 @@ export function withSaveReadinessBeforeUpdate(snapshot: MachineStepHandler): Mac
   });
 }
 
-/** A person's rollback is refused if the wait times out. An automatic one goes on like any other that cannot save. */
+/** A person's rollback is refused if the wait times out. `decideSave` judges an automatic one. */
 export function withSaveReadiness(handler: MachineStepHandler): MachineStepHandler {
   const remember: MachineStepHandler['remember'] = async (step, context) => {
     const blocker = findSaveBlocker(step, context);
