@@ -34,7 +34,9 @@ export function formatTaskIndex(
     return [`UPID:${name}:000003EA:00000BBA:${time}:${backup.ofDestroyed === 'qemu' ? 'qm' : 'vz'}destroy:${vmid}:root@pam: ${time} OK\n`];
   });
   const sinceStart = tasks.all
-    .filter(({ node, type }) => node === name && /^(qm|vz)(create|destroy|start|stop|shutdown|snapshot|delsnapshot|rollback)$/.test(type))
+    .filter(
+      ({ node, type }) => node === name && /^(qm|vz)(create|destroy|start|stop|shutdown|snapshot|delsnapshot|rollback|restore)$/.test(type),
+    )
     .flatMap(({ upid, endedAtS = 0, status }) => (status === undefined ? [] : [`${upid} ${at(endedAtS * 1000)} ${status}\n`]));
   const began = [started, ...destroyed, ...sinceStart].join('');
   if (backupJobFailedMs === undefined) return began;

@@ -155,6 +155,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   containerFactsQuery: () => ['docker', ['web']],
   guestSnapshotsQuery: () => [guest],
   guestSnapshotStateQuery: () => ['pve1', guest],
+  restoredArchiveQuery: () => ['UPID:pve1:000003E8:00000BB8:6596A41F:vzrestore:110:root@pam:'],
   snapshotTreeQuery: () => ['pve1', guest],
   containerFeaturesQuery: () => ['pve1', 120],
   zfsDataSizeQuery: () => ['one'],

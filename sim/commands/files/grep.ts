@@ -115,7 +115,7 @@ function searchText(name: string, text: string, pattern: string, withName: boole
   const start = withName ? `${name}:` : '';
   const lines = text.endsWith('\n') ? text.slice(0, -1).split('\n') : text === '' ? [] : text.split('\n');
   const expression =
-    pattern.includes(posixSpaceClass) || /^\^(UPID|pool):/.test(pattern)
+    pattern.includes(posixSpaceClass) || /^\^(UPID:|pool:|\(restoring )/.test(pattern)
       ? new RegExp(pattern.replaceAll(posixSpaceClass, '\\s'))
       : undefined;
   const isWanted = (line: string): boolean => expression?.test(line) ?? (pattern === '.' ? line !== '' : line.includes(pattern));

@@ -11,6 +11,7 @@ import { unmanagedInterfacePattern } from '../../hosts/boot-blockers.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { KiB, MiB } from '../../world/spec.ts';
+import type { SimTask } from '../../cluster/tasks.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
 import { formatMountTable } from './mount-table.ts';
 
@@ -22,7 +23,17 @@ export function readSimHostFile({ world, node }: SimProcess, path: string): Host
     return foundFile(world.pmxcfs.read(node, path.slice('/etc/pve/'.length)));
   }
   const target = path === '/proc/mounts' ? '/proc/self/mounts' : path;
-  return foundFile(node.files.get(target) ?? generatedFiles[target]?.(node, world));
+  return foundFile(node.files.get(target) ?? generatedFiles[target]?.(node, world) ?? readTaskLog(target, node, world));
+}
+
+/** A task's log is in the folder that is named after the last hexadecimal digit of its start time. */
+function readTaskLog(path: string, { name }: SimNode, { tasks }: SimCluster): string | undefined {
+  if (!path.startsWith('/var/log/pve/tasks/')) return undefined;
+  const getPath = ({ startedAtS, upid }: SimTask): string => `/var/log/pve/tasks/${(startedAtS % 16).toString(16).toUpperCase()}/${upid}`;
+  return tasks.all
+    .find((task) => task.node === name && getPath(task) === path)
+    ?.log.map((line) => `${line}\n`)
+    .join('');
 }
 
 function foundFile(text: string | undefined): HostFileResult {

@@ -70,11 +70,20 @@ function restoreOverGuest(restore: Restore): number | Promise<number> {
   if (guest.given('protection') === '1') return process.fail(255, `${prefix} protection mode enabled`);
   return runAsGuestTask(process, undefined, async () => {
     const task = world.tasks.start(node, guest.kind === 'qemu' ? 'qmrestore' : 'vzrestore', `${guest.vmid}`);
+    task.log.push(formatSourceLine(guest, world.backups.getVolid(restore.backup)));
     world.log.record({ type: 'restore.began', vmid: guest.vmid, title: guest.title, wasUnderHa: world.ha.manages(guest) });
     const error = await (guest.kind === 'lxc' ? restoreContainer(restore) : restoreVm(restore));
     if (task.status === undefined) world.tasks.end(task, error === undefined ? 'OK' : `${prefix} ${error}`);
     return task.status ?? killedMessage;
   });
+}
+
+function formatSourceLine({ kind }: SimGuest, volid: string): string {
+  const [, archive = ''] = volid.split(':backup/');
+  if (kind === 'lxc') return `restoring '${volid}' now..`;
+  return archive.startsWith('vm/')
+    ? `restore proxmox backup image: /usr/bin/pbs-restore --repository root@pam@pbs:store ${archive} drive-scsi0.img.fidx /dev/pve/disk`
+    : `restore vma archive: zstd -q -d -c /var/lib/vz/dump/${archive} | vma extract -v -r /var/tmp/vzdumptmp1.fifo - /var/tmp/vzdumptmp1`;
 }
 
 const volumeKeyPattern = /^(rootfs|(mp|unused|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/;

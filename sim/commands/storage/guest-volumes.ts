@@ -42,7 +42,7 @@ export function allocateDisk({ world }: SimProcess, guest: SimGuest, { key, stor
   return disk;
 }
 
-/** Says why the volume was still needed. One that a restore has made is not, until the guest has got it. */
+/** Says why the volume was still needed. A volume that a restore has created is needed only once the guest uses it. */
 function findNeed(guest: SimGuest, disk: SimGuestDisk): string | undefined {
   if (disk.volume.includes('cloudinit') || guest.restoredVolumes.get(getVolumeId(disk))?.isInUse === false) return undefined;
   const successor = guest.exists ? guest.disks.find(({ key }) => key === disk.key) : undefined;

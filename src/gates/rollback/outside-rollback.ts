@@ -4,10 +4,14 @@
  */
 import type { SnapshotTask, SnapshotTree } from '../../model/copies/snapshot-history.ts';
 
-/** @param sinceMs - The end of proxroll's last turn on the guest, which may have had a rollback of its own. */
+/**
+ * Returns the last rollback or restore.
+ *
+ * @param sinceMs - The end of proxroll's last turn on the guest, which may have had a rollback of its own.
+ */
 export function findLastRollback(tasks: readonly SnapshotTask[], sinceMs: number): SnapshotTask | undefined {
   return tasks
-    .filter(({ action, atMs }) => action === 'rollback' && atMs > sinceMs)
+    .filter(({ action, atMs }) => (action === 'rollback' || action === 'restore') && atMs > sinceMs)
     .sort((a, b) => a.atMs - b.atMs)
     .at(-1);
 }
@@ -23,7 +27,7 @@ export function findRestoredSnapshot(
   sinceMs: number,
 ): string | undefined {
   const rollback = findLastRollback(tasks, sinceMs);
-  if (rollback === undefined) return undefined;
+  if (rollback?.action !== 'rollback') return undefined;
   const newer = new Map(snapshots.filter(({ atMs }) => atMs >= rollback.atMs).map((snapshot) => [snapshot.name, snapshot.parent]));
   let target = parent;
   for (let depth = 0; depth < newer.size && newer.has(target ?? ''); depth++) target = newer.get(target ?? '');

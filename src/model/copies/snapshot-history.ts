@@ -1,10 +1,12 @@
-/** What Proxmox VE remembers about a guest's snapshots. All times are from the clock of a node. */
+/** What Proxmox VE remembers about a guest's snapshots and restores. All times are from the clock of a node. */
 
-/** A task that has succeeded. It does not say which snapshot it was about. */
+/** A task that has succeeded. It does not say which snapshot or backup it was about. */
 export interface SnapshotTask {
   readonly vmid: number;
-  readonly action: 'snapshot' | 'delsnapshot' | 'rollback';
+  readonly action: 'snapshot' | 'delsnapshot' | 'rollback' | 'restore';
   readonly atMs: number;
+  /** Set for a restore, whose log names its backup. */
+  readonly upid?: string;
 }
 
 export interface SnapshotTree {

@@ -56,18 +56,18 @@ export const sourceWords: string = `
 /var/lib/proxroll-update /var/lib/proxroll/certificates /var/lib/proxroll/runs /var/lib/proxroll/runs/run/upgrade-node.log
 /var/lib/proxroll/update-trials.json /var/lib/pve-cluster /var/lib/rpm /var/lib/sss /var/lib/ucf/hashfile /var/lib/vnstat
 /var/lib/vz /var/lib/vz/snippets /var/lib/wtmpdb /var/lock/pve-manager/pve-migrate /var/log /var/log/dpkg.log /var/log/messages
-/var/log/pve/tasks/active /var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump /var/run/qemu-server
-/var/spool/cron/crontabs /var/tmp /version /vmlinuz /wait /wal /wiredtigerlog a a-z a-za-z a-za-z0-9 a-zd a2enconf a2enmod abandon
-abandoned able abort aborted about above abrupt absence absent accept accept_quorum_loss acceptable accepted accepting accepts
-access according account accuracysec acquire across act action actions activate activating activation active active+clean
-activeentertimestamp activestate actual actually add added added-hook added-steps added-work addext adding addition addr address
-addresses adds admin administrator admission admit admit-guests admitted adopt adopted adoption advance advanced advice advises
-advisories affect affected affinity after after-context after-cut after-nodes after-service after-web-server after_first_node
-afterwards again against age age-unknown agent agent-device ago agree ahead ahosts ahsvxe alarm alert alertmanager
-alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for alertname alerts all
-all-except alloc allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes allows
-allowunauthenticated almost alone alongside alpine already already-rolled-back already-there alrm also alter alternative although
-always ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
+/var/log/pve/tasks /var/log/pve/tasks/active /var/log/pve/tasks/index /var/log/pve/tasks/index.1 /var/log/vzdump
+/var/run/qemu-server /var/spool/cron/crontabs /var/tmp /version /vmlinuz /wait /wal /wiredtigerlog a a-z a-za-z a-za-z0-9 a-zd
+a2enconf a2enmod abandon abandoned able abort aborted about above abrupt absence absent accept accept_quorum_loss acceptable
+accepted accepting accepts access according account accuracysec acquire across act action actions activate activating activation
+active active+clean activeentertimestamp activestate actual actually add added added-hook added-steps added-work addext adding
+addition addr address addresses adds admin administrator admission admit admit-guests admitted adopt adopted adoption advance
+advanced advice advises advisories affect affected affinity after after-context after-cut after-nodes after-service
+after-web-server after_first_node afterwards again against age age-unknown agent agent-device ago agree ahead ahosts ahsvxe alarm
+alert alertmanager alertmanager.ca_file alertmanager.login alertmanager.silences alertmanager.token alertmanager.wait_for
+alertname alerts all all-except alloc allow allow-downgrades allow-insecure allow-releaseinfo-change allow_removals allowed-nodes
+allows allowunauthenticated almost alone alongside alpine already already-rolled-back already-there alrm also alter alternative
+although always ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
 ansi_colors_disabled answer answered answering answers any any-plan anything anyway aof apache apart api api.err.devicebusy
 api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-times
 apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval approve approved
@@ -168,16 +168,16 @@ ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-st
 ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling handover
 handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted hasboottool
 hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health health_err
-health_ok health_warn healthchecks healthy held held-packages held-up help here hex hi hibernated hidden high history hit hold
-hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks
-hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname
-hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung
-hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified identify identity idle if if-online if-possible iface
-ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit import important imported impossible in
-in-flight in-progress in-the-way in-use inactive inactiveexittimestamp include include-system-site-packages includes incompatible
-incomplete inconsistent index index+1 indexes indextargets indirect info information information_source informational ingrub
-ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inspection inst
-install installation installed installed.find installed.includes installed.known installed.value installed_version
+health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated hidden high history
+hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started
+hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes
+hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http http_code httprequesterror https
+hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified identify identity idle if if-online
+if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter implicit import important imported
+impossible in in-flight in-progress in-the-way in-use inactive inactiveexittimestamp include include-system-site-packages includes
+incompatible incomplete inconsistent index index+1 indexes indextargets indirect info information information_source informational
+ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inspection
+inst install installation installed installed.find installed.includes installed.known installed.value installed_version
 installedpackagesquery installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface
 interfaces interferes internal internet interpret interrupt interrupted interruption interrupts into invalid inventory
 inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running
@@ -377,20 +377,20 @@ usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation use
 usesdatabases using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated
 value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose verification verified verified-update
 verify verifying version version.rejected version_codename version_id versions veth vga vgname vgpu view virtiofs virtual
-visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vmgenid vmid vmids vmlist vms vnc vnets.cfg
-void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump vzdump.conf
-vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting waits waived
-wake-at wake-server wal want wanted wantedby wants warn warned warning warning..warning warnings warns was watch watchdog watched
-watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly weeks went
-went-down were wg what when when-needed when-rebooting whenever where whereas whether which whichever while white_check_mark who
-whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with with-colons with-its-node
-with-local-disks with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw withdraw-maintenance-request
-withdrawn withheld withheldcommand withhold within without without-effect word words words.push work work-left work-remaining
-work.postponed work.remaining worked worker workers working workloads works world worse would writable write write-code-cache
-write-rejections writes writing written wrong wrote wt www x x-api-key x-csrf-token x-gotify-key x-pem-file x-systemd.automount
-x-updated-csrf-token x0a x20 x509 x509v3 xargs xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you your yours yourself z
-zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped zfspool zfspools zfsutils-linux zgenhostid zlib zod zone zones.cfg zpool
-zstd zvols zypper
+visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vma vmgenid vmid vmids vmlist vms vnc
+vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump
+vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting
+waits waived wake-at wake-server wal want wanted wantedby wants warn warned warning warning..warning warnings warns was watch
+watchdog watched watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly
+weeks went went-down were wg what when when-needed when-rebooting whenever where whereas whether which whichever while
+white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
+with-colons with-its-node with-local-disks with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw
+withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words words.push work
+work-left work-remaining work.postponed work.remaining worked worker workers working workloads works world worse would writable
+write write-code-cache write-rejections writes writing written wrong wrote wt www x x-api-key x-csrf-token x-gotify-key x-pem-file
+x-systemd.automount x-updated-csrf-token x0a x20 x509 x509v3 xargs xatw xdev xdg_runtime_dir xo y yaml year yellow yes yet you
+your yours yourself z zfs zfs-initramfs zfs-mount.service zfs-pool zfs-stopped zfspool zfspools zfsutils-linux zgenhostid zlib zod
+zone zones.cfg zpool zstd zvols zypper
 `;
 
 export const sourceFieldNames: string = `
@@ -417,8 +417,8 @@ excusedUntilMs executable exhausted exitCode expected expectedKernel expectedVot
 exposureMs exposures externalFailure facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits
 failure fallback fallbacks fastRestarts fault faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs
 findStartAfter finding findings fingerprint finishedUnits firewall firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes
-flags folder followsOfflineNode followsUp followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freeze from
-fromMinute fromMs fstab gaps gate gateway gid givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback
+flags folder followsOfflineNode followsUp followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freedBytes freeze
+from fromMinute fromMs fstab gaps gate gateway gid givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback
 guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
 hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen
 hasFreshLists hasHooks hasIntervals hasKexec hasMessages hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOutdatedCeph
@@ -512,46 +512,46 @@ dropbear dropins drwxr dst dunknown duration ea ebusy ed edition edk2 efidisk ei
 encryption endings endpoint endtime engine enp9s0 enumeration environment enx enx02fc00000001 eperm errno errordescription esp
 esps eth eth0 everyday ew ewn exception exfat exim expiration explicitly ext ext2 ext3 extid extract extrainfo f2fs fa fail2ban
 failatconffileprompt failcount faildownload failinpveapthook failwithheldlock falling family fatal faulted faulty fc fe00 fe0f
-fe1982064b14dfae3c61793982de929decab21a4 fe80 feb feff fetchonly fffd ffff field fifty fileid filtered filtering finally findindex
-findmirrorerror findofficialorigin findrepositoryerror findrepositoryof flannel footer forced forcestop forever fork formataptsize
-formatcandidate formatted fpu fragment freebsd freebytes fresh frr fsmap ftp ftpd functioning fuseblk fusemountsquery fwbr fwln
-fwpr general generic genuineintel getarchivefilename getawaitedmachine getcachefreebytes getty gid gitlab glibc gmt gnu gnulinux
-gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted handle hard hasintervals hassio hastart hastop hc hcd hcl
-hd hda helper heuristics hi highest hits holders hpsa huge hut hw hyper i0 i386 ib ice ide ids ie ieee ifindex ifname ig ii imgdel
-immediate implementer implementing inbound included incoming incus inet inet6 infiniband ing inhibitor initialize initializing
-initiate initscript inode installkind installpackages insufficient integrity intermediate iohits ionice ipcc irq isall isbalancer
-isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin isstoppedfor istakendownbyrun
-itw ivshmem iwl ixgbe jar java jenkins jfs jobid k3s kcur keepalived keepsmachineoutofservice keepsnodeinhamaintenance keptback
-kkmgt kmg kmod knet ko ksta kthreadd kube kubelet kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft
-lib2to3 lib32 libc libceph libcuda libjvm libnvcuvid libnvoptix libphp8 libproxmox libpve librados library librgw libs libsqlite3
-libsystemd libtpms0 libudev linkinfo listchanges listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes
-listvalues listvmids lms loading locale locales lockd lockedby lockup logical logrotate lookup loop0 lowest lpfc lr lrwxr lv lvm2
-lxcfs lxd lzo lzop macros main malformed manpage mapper mar mask math maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap
-me medium megaraid mem memcg memfree memhost mentions mentionsvolume menuentry minimal misses mit mixed mkinitfs mkinitramfs mlx
-mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu multi musl mutes mux mvsas mw mwifiex na
-nameserver namespace naming native nbd nc nebula netdev netin netout nextsync nfs4 nic nmw nn noarch nodename nodesdone nozzle nrt
-nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion oops opcode openbao openpgp openvpn
-openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs ow pacemaker packagems pae pam parallel
-parameters parts pattern patterns pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver pl
-placements planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll postdrop
-poweroff ppp preconditions preconfigure preferred prefixlen prefsrc premature preview printindextargets printpackagelist
-printsummary printuris privilege pro proceeding processed processor processors profile properly protection protectsrestartingosds
-protocol provider proxies prunes prunings pse pstart pull pure pushes pvc pve2c pveapitoken pvenode pxe py py3 python3 pyzfs qede
-qemu0 qla qmdump qsd quota r0 radeon rados randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec reconnect recordcommand
-recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs relatime releasechangedpattern remapped remedy
-remount remov removal removepackage removepackages renms reoffice replacement reply reshape resolver resolving reswan resync
-retrieving revalidation rewolf rgw rip rke2 rng ro round rpi rpool rs rsync rt rtnetlink rtw runautoclean runclean rundistupgrade
-runner runpostinvokehook runremove runsimulation rw rwxr rwxrwxrwt rwxsstt san sas sata savevm scanning schema scheme scriptlet
-scrubbing sda sda1 sda3 sdb sdb3 sdc seccomp secondary sector selecting selection seq serror setupcon sfc sharepath shim shm
-silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3 smp snapshotting snapstate snaptime snaptrim snd snfy
-softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm stablenodes standbys startall
-startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient sum supportend survey svn
-swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64 tailscale talloc tap tasklist tc tcon tcons tcp6
-tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts timerdelayquery timerunit
-timezone timing tincd ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit triggered ts tsc tun tunl tx ucarp ucg
-uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises uninitialized unique unmet unpack
-unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil uxg v252 v3 v5
-values valuesonly vault vd verb verifications vfat vfio vg via vip vir virbr virt virtio virtiofsd vma vmbr vmbr0 vmbr9 vme vmids
-vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan vzrestore wave waves we weak webhooks weekends wicked wiki wireguard
-wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zt zz
+fe1982064b14dfae3c61793982de929decab21a4 fe80 feb feff fetchonly fffd ffff fidx field fifo fifty fileid filtered filtering finally
+findindex findmirrorerror findofficialorigin findrepositoryerror findrepositoryof flannel footer forced forcestop forever fork
+formataptsize formatcandidate formatted fpu fragment freebsd freebytes fresh frr fsmap ftp ftpd functioning fuseblk
+fusemountsquery fwbr fwln fwpr general generic genuineintel getarchivefilename getawaitedmachine getcachefreebytes getty gid
+gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted handle hard hasintervals
+hassio hastart hastop hc hcd hcl hd hda helper heuristics hi highest hits holders hpsa huge hut hw hyper i0 i386 ib ice ide ids ie
+ieee ifindex ifname ig ii imgdel immediate implementer implementing inbound included incoming incus inet inet6 infiniband ing
+inhibitor initialize initializing initiate initscript inode installkind installpackages insufficient integrity intermediate iohits
+ionice ipcc irq isall isbalancer isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin
+isstoppedfor istakendownbyrun itw ivshmem iwl ixgbe jar java jenkins jfs jobid k3s kcur keepalived keepsmachineoutofservice
+keepsnodeinhamaintenance keptback kkmgt kmg kmod knet ko ksta kthreadd kube kubelet kvstore kworker l10n labels lastsync latencies
+ldb leading leap lease lft lib2to3 lib32 libc libceph libcuda libjvm libnvcuvid libnvoptix libphp8 libproxmox libpve librados
+library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo listchanges listchangestorevertatpause listmovesofguest
+listrequestedpackages liststablenodes listvalues listvmids lms loading locale locales lockd lockedby lockup logical logrotate
+lookup loop0 lowest lpfc lr lrwxr lv lvm2 lxcfs lxd lzo lzop macros main malformed manpage mapper mar mask math maxcpu maxdisk
+maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions mentionsvolume menuentry minimal
+misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu
+multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc nebula netdev netin netout nextsync nfs4 nic
+nmw nn noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion
+oops opcode openbao openpgp openvpn openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs ow pacemaker
+packagems pae pam parallel parameters parts pattern patterns pbstest pcie peering peers permitted persistent pf pgmap phasing
+pkgproblemresolver pl placements planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth
+pmstatus poll postdrop poweroff ppp preconditions preconfigure preferred prefixlen prefsrc premature preview printindextargets
+printpackagelist printsummary printuris privilege pro proceeding processed processor processors profile properly protection
+protectsrestartingosds protocol provider proxies prunes prunings pse pstart pull pure pushes pvc pve2c pveapitoken pvenode pxe py
+py3 python3 pyzfs qede qemu0 qla qmdump qsd quota r0 radeon rados randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec
+reconnect recordcommand recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs relatime
+releasechangedpattern remapped remedy remount remov removal removepackage removepackages renms reoffice replacement reply reshape
+resolver resolving reswan resync retrieving revalidation rewolf rgw rip rke2 rng ro round rpi rpool rs rsync rt rtnetlink rtw
+runautoclean runclean rundistupgrade runner runpostinvokehook runremove runsimulation rw rwxr rwxrwxrwt rwxsstt san sas sata
+savevm scanning schema scheme scriptlet scrubbing scsi0 sda sda1 sda3 sdb sdb3 sdc seccomp secondary sector selecting selection
+seq serror setupcon sfc sharepath shim shm silencedby silenceid simple sincems skipping smartpqi smb smb2 smb3 smp snapshotting
+snapstate snaptime snaptrim snd snfy softlevel solver sorry sourcenodes specified spelling spiceproxy spiceshell spoke sqv sr srpm
+stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient
+sum supportend survey svn swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64 tailscale talloc tap
+tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts
+timerdelayquery timerunit timezone timing tincd ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit triggered ts
+tsc tun tunl tx ucarp ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises uninitialized
+unique unmet unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil
+uxg v252 v3 v5 values valuesonly vault vd verb verifications vfat vfio vg via vip vir virbr virt virtio virtiofsd vma vmbr vmbr0
+vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan vzdumptmp1 vzrestore wave waves we weak webhooks
+weekends wicked wiki wireguard wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zt zz
 `;

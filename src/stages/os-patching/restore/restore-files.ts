@@ -104,7 +104,7 @@ async function installFirewall({ hostShell, guest }: RestoreSite): Promise<void>
 }
 
 /**
- * Deletes the volumes of the state that the guest has not ended in. One that its configuration names always stays.
+ * Deletes the volumes of the state that the guest has not ended in. A volume that its configuration names always stays.
  *
  * @returns The volumes that could not be deleted.
  */

@@ -1,5 +1,5 @@
 /**
- * Treats a rollback to proxroll's snapshot with Proxmox VE's own button like `proxroll rollback GUEST`. Every plan looks for one. A run or a
+ * Treats a return to proxroll's snapshot or backup with Proxmox VE's own button like `proxroll rollback GUEST`. Every plan looks for one. A run or a
  * refresh stores it, before a further turn or the snapshot's deletion could remove its traces.
  */
 import { buildNodeConnectionTarget } from '../../../clients/core/command.ts';
@@ -13,8 +13,15 @@ import { addOutsideRollback } from '../../../engine/records/requested-rollback.t
 import { findLastRollback, findRestoredSnapshot } from '../../../gates/rollback/outside-rollback.ts';
 import { describeUndoneWork } from '../../../gates/rollback/requested-guest-rollback.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import { listRollbackSnapshots } from '../../../model/records/rollback-snapshots.ts';
+import { isOwnCopy } from '../../../model/records/guest-copy.ts';
+import {
+  getCopyKind,
+  listRollbackCopies,
+  listRollbackSnapshots,
+  type RollbackSnapshot,
+} from '../../../model/records/rollback-snapshots.ts';
 import type { SnapshotTask } from '../../../model/copies/snapshot-history.ts';
+import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import type { MachineRecord } from '../../../model/records/machine-record.ts';
 import { mayBeSecurityFix, updateCommandName } from '../../../model/rejected-versions/rejection-expiry.ts';
@@ -24,7 +31,7 @@ import type { OutsideRollback } from '../../../model/run/guest-rollback.ts';
 import { cmd } from '../../../model/text/rich-text.ts';
 import type { Ports } from '../../../ports/ports.ts';
 import { listGuestsInTurn } from '../copies/expire-copies.ts';
-import { snapshotTasksQuery, snapshotTreeQuery } from '../clients/snapshot-history.ts';
+import { restoredArchiveQuery, snapshotTasksQuery, snapshotTreeQuery } from '../clients/snapshot-history.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import { readPastTurns } from './past-turns.ts';
 import { describeTakenBackSet, toFailedSet } from './reject-versions.ts';
@@ -37,7 +44,7 @@ export async function findOutsideRollbacks(
   cluster: ClusterState,
   records: readonly MachineRecord[],
 ): Promise<readonly OutsideRollback[]> {
-  const watched = records.filter((record) => record.isGone !== true && listRollbackSnapshots(record).length > 0);
+  const watched = records.filter((record) => record.isGone !== true && listRollbackCopies(record).some(isOwnCopy));
   if (watched.length === 0) return [];
   // The guest may have moved since its rollback.
   const hosts = cluster.nodes.filter(({ online }) => online).map((node) => buildNodeConnectionTarget(node, cluster.ownNode));
@@ -63,16 +70,42 @@ async function findRollbackOfGuest(
   const [task, guest] = [findLastRollback(tasks, sinceMs), findGuest(cluster, record.guest?.vmid)];
   // A turn that has not ended may have done the rollback itself.
   if (task === undefined || guest === undefined || (await listGuestsInTurn(store)).includes(title)) return undefined;
-  const tree = await tryQuery({ shell, host: { name: cluster.ownNode, own: true } }, snapshotTreeQuery(guest.node, guest));
-  const snapshots = listRollbackSnapshots(record);
-  const names = snapshots.map(({ name }) => name);
-  const snapshot = tree.known ? snapshots.find(({ name }) => name === findRestoredSnapshot(names, tree.value, tasks, sinceMs)) : undefined;
+  const snapshot =
+    task.upid === undefined
+      ? await readRestoredSnapshot(record, guest, { tasks, sinceMs }, shell, cluster)
+      : await readRestoredBackup(record, task.upid, shell, cluster);
   if (snapshot === undefined) return undefined;
   const turns = await readPastTurns(store, guest.vmid, [snapshot.run], record);
-  // Whoever completes an interrupted rollback has not decided on it.
+  // A person who only completes an interrupted rollback has not chosen to take the update back.
   if (turns[0]?.run !== snapshot.run || turns.at(-1)?.isRollbackUnfinished === true) return undefined;
   const { runs, updates, suspects } = describeUndoneWork(snapshot.run, turns, record);
   return updates.length === 0 ? undefined : { title, vmid: guest.vmid, snapshot: snapshot.name, atMs: task.atMs, runs, suspects };
+}
+
+async function readRestoredSnapshot(
+  record: MachineRecord,
+  guest: GuestFacts,
+  { tasks, sinceMs }: { readonly tasks: readonly SnapshotTask[]; readonly sinceMs: number },
+  shell: Ports['shell'],
+  { ownNode }: ClusterState,
+): Promise<RollbackSnapshot | undefined> {
+  const tree = await tryQuery({ shell, host: { name: ownNode, own: true } }, snapshotTreeQuery(guest.node, guest));
+  const snapshots = listRollbackSnapshots(record);
+  const names = snapshots.map(({ name }) => name);
+  return tree.known ? snapshots.find(({ name }) => name === findRestoredSnapshot(names, tree.value, tasks, sinceMs)) : undefined;
+}
+
+async function readRestoredBackup(
+  record: MachineRecord,
+  upid: string,
+  shell: Ports['shell'],
+  { nodes, ownNode }: ClusterState,
+): Promise<RollbackSnapshot | undefined> {
+  const node = nodes.find(({ name }) => name === upid.split(':')[1]);
+  const read = node && (await tryQuery({ shell, host: buildNodeConnectionTarget(node, ownNode) }, restoredArchiveQuery(upid)));
+  const archive = read && valueOrDefault(read, undefined);
+  if (archive === undefined) return undefined;
+  return listRollbackCopies(record).find((copy) => isOwnCopy(copy) && copy.name.endsWith(`:backup/${archive}`));
 }
 
 export function listOutsideRejections({ vmid, runs: [run = ''], suspects, atMs }: OutsideRollback): readonly Rejection[] {
@@ -110,7 +143,7 @@ export async function noteOutsideRollbacks(context: RunContext): Promise<void> {
     // A missing fix or command has opened a problem, which has a message of its own.
     const isProblem = suspects.some((update) => mayBeSecurityFix(update) || update.name === updateCommandName);
     if (suspects.length === 0 || (isProblem && error === undefined)) continue;
-    const event = `it was rolled back to snapshot ${snapshot} in Proxmox VE`;
+    const event = `it was rolled back to ${getCopyKind(snapshot)} ${snapshot} in Proxmox VE`;
     const [headline, advice] =
       error === undefined
         ? [`${event}, so ${describeTakenBackSet(listOutsideRejections(rollback))}`, adviseOnTakenBackUpdates(vmid, suspects)]

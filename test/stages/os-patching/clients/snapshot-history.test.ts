@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { snapshotTasksQuery, snapshotTreeQuery } from '../../../../src/stages/os-patching/clients/snapshot-history.ts';
+import {
+  restoredArchiveQuery,
+  snapshotTasksQuery,
+  snapshotTreeQuery,
+} from '../../../../src/stages/os-patching/clients/snapshot-history.ts';
 import { parsed } from '../../../clients/command-results.ts';
 import { assertProperty } from '../../../support/property.ts';
 
@@ -30,5 +34,21 @@ test('reads the parent of the guest and of each snapshot, whatever their descrip
       const text = `${format(current)}\n[PENDING]\ncores: 2\n${sections.join('')}`;
       assert.deepEqual(parsed(snapshotTreeQuery('pve1', { kind: 'qemu', vmid: 111 }), text), { parent: current, snapshots: all });
     }),
+  );
+});
+
+test('finds the backup in the log of each kind of restore', () => {
+  const upid = 'UPID:pve1:000003E8:00000BB8:6596A41F:vzrestore:110:root@pam:';
+  assert.deepEqual(parsed(snapshotTasksQuery, `${upid} 6596A420 OK`), [{ vmid: 110, action: 'restore', atMs: 1_704_371_231_000, upid }]);
+  assert.equal(restoredArchiveQuery(upid).command.argv.at(-1), `/var/log/pve/tasks/F/${upid}`);
+  const lines = [
+    "restoring 'local:backup/vzdump-lxc-110-2026_03_02-03_00_05.tar.zst' now..",
+    'restore vma archive: zstd -q -d -c /var/lib/vz/dump/vzdump-qemu-110-2026_03_02-03_00_05.vma.zst | vma extract -v',
+    "repository: 'root@pam@pbs:store', snapshot: 'vm/110/2026-03-02T03:00:05Z'",
+    "restoring '/root/renamed.tar' now..",
+  ];
+  assert.deepEqual(
+    lines.map((line) => parsed(restoredArchiveQuery(upid), line)),
+    ['vzdump-lxc-110-2026_03_02-03_00_05.tar.zst', 'vzdump-qemu-110-2026_03_02-03_00_05.vma.zst', 'vm/110/2026-03-02T03:00:05Z', undefined],
   );
 });

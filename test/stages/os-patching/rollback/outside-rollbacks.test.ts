@@ -1,16 +1,22 @@
-/** Tests the nights after the owner has pressed the Rollback button of Proxmox VE. */
+/** Tests the nights after the owner has pressed the Rollback or Restore button of Proxmox VE. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../../../sim/packages/apt.ts';
+import type { GuestSpec } from '../../../../sim/world/spec.ts';
 import { buildContainer } from '../../../engine/records/nightly-site.ts';
 import { app, FailingSite, fix, otherFix } from '../../lasting-failures/site.ts';
 
-async function createSite(settings = 'snapshot: true', badVersions: readonly string[] = [], pending = [app, fix]) {
+async function createSite(
+  settings = 'snapshot: true',
+  badVersions: readonly string[] = [],
+  pending = [app, fix],
+  more: Partial<GuestSpec> = {},
+) {
   const site = await FailingSite.create([], settings, badVersions, 'keep_snapshot_days: 3', {
     thin: { type: 'lvmthin', content: 'rootdir' },
   });
   const { world, clock } = site.program;
-  world.addGuest(110, buildContainer('web0', { pending, services: ['web.service'] }, { storage: 'thin' }));
+  world.addGuest(110, buildContainer('web0', { pending, services: ['web.service'] }, { storage: 'thin', ...more }));
   const guest = world.guest(110);
   const pct = async (verb: string, ...operands: string[]): Promise<void> => {
     await clock.pass(600_000);
@@ -41,10 +47,10 @@ for (const noticedBy of ['the run', 'a refresh'])
     site.nightly.messages.length = 0;
     if (noticedBy === 'a refresh') await site.print('updates', '--refresh');
     assert.deepEqual(await site.passNights(4), ['', '', '', '']);
-    const told = site.nightly.messages.filter(
+    const sent = site.nightly.messages.filter(
       (message) => JSON.stringify(message).includes('app 4 and libexpat1 1.1') && message.severity !== 'info',
     );
-    assert.equal(told.length, 1);
+    assert.equal(sent.length, 1);
     assert.match(await site.print('status'), /web0 was rolled back on request/);
     assert.match(await site.print('status'), /reject PACKAGE VERSION --machine 110/);
     await site.print('reject', 'app', '4', '--machine', '110');
@@ -57,10 +63,10 @@ test('says once that an update without a security fix stays out', async () => {
   await site.passNights(1);
   await pressButton();
   assert.deepEqual(await site.passNights(3), ['', '', '']);
-  const told = site.nightly.messages.filter((message) =>
+  const sent = site.nightly.messages.filter((message) =>
     /in Proxmox VE, so later runs will not install .*app 4/.test(JSON.stringify(message)),
   );
-  assert.equal(told.length, 1);
+  assert.equal(sent.length, 1);
 });
 
 test('installs the update again once its rejections are lifted', async () => {
@@ -112,3 +118,20 @@ test('ends the damage only once the guest works, and installs what came after it
   assert.doesNotMatch(await site.print('status', '--verbose'), /needs repair/);
   assert.deepEqual(await site.passNights(2), ['110 libxml2', '']);
 });
+
+for (const [owner, nights] of [
+  ['proxroll', ['', '']],
+  ['user', ['110 app, 110 libexpat1', '']],
+] as const)
+  test(`${owner === 'user' ? 'goes on patching' : 'keeps the update out'} after the Restore button for a backup by ${owner}`, async () => {
+    const backups = owner === 'user' ? { otherBackups: [{ storage: 'usb', ageMs: 5 * 86_400_000 }] } : {};
+    const { site, pct } = await createSite('backup: usb', [], [app, fix], backups);
+    const { world } = site.program;
+    await site.passNights(1);
+    const backup = world.backups.all.find((one) => one.owner === owner) ?? assert.fail();
+    await pct('shutdown');
+    await pct('restore', world.backups.getVolid(backup), '--force', '1', '--storage', 'thin');
+    await pct('start');
+    assert.deepEqual(await site.passNights(2), nights);
+    assert.deepEqual(site.listRejections(), owner === 'user' ? [] : ['110 app', '110 libexpat1']);
+  });
