@@ -73,7 +73,7 @@ test('rehearses the turn for which room will be made', async () => {
   await patch(110);
   await patch(111);
   publishPackages(world.guest(112).inside ?? assert.fail(), [securityFix]);
-  const text = await print('rehearse', '112');
-  assert.doesNotMatch(text, /root file system|differs/);
-  assert.match(text, /app112/);
+  world.storages.write('local', world.node('pve1'), 6 * GiB);
+  await print('updates', '--refresh');
+  assert.match(await print('rehearse', '112'), /app112\)\/vzdump: done/);
 });
