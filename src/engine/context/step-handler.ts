@@ -82,6 +82,8 @@ export function formatInTime(limit: StepLimit = 'deadline'): string {
 export interface PendingStepStatus {
   readonly evidence: string;
   readonly advice?: RichText;
+  /** If the step runs out of time or attempts in this state, the run reports this instead of the handler's general reason. */
+  readonly reason?: PauseReasonTemplate;
   /** If the step times out in this state, the run pauses with this code instead of the code that `onTimeout` returns. */
   readonly timeoutCode?: PauseCode;
   /** The problems that the administrator may override with `--accept` if the step times out while they persist. */

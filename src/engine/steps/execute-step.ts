@@ -20,7 +20,7 @@ import {
   type PendingStep,
   type StepExecution,
 } from './step-execution.ts';
-import type { StepProbeResult } from '../context/step-handler.ts';
+import type { PendingStepStatus, StepProbeResult } from '../context/step-handler.ts';
 import { catchTransientError, isTransientError, StepNotAllowedError, StepNotStartedError } from '../errors/transient-errors.ts';
 import { isStepOfKind } from '../turns/turn-progress.ts';
 import { retryAfterOutage } from './outage-retry.ts';
@@ -171,7 +171,8 @@ function attemptUntilDone(
     isFirst = false;
     const result = await (failure === undefined ? pollUntilSettled(execution, memo) : pollUntilAnswered(execution, memo, beganMs));
     if (result.yes) return { value: result };
-    const status = failure === undefined ? result : { evidence: failure.message, ...omitUndefined({ timeoutCode: result.timeoutCode }) };
+    const status: PendingStepStatus =
+      failure === undefined ? result : { evidence: failure.message, ...omitUndefined({ timeoutCode: result.timeoutCode }) };
     if (failure instanceof StepNotStartedError) {
       if (progress === 'not-started') progress = 'without-effect';
       else if (progress === 'under-way' && failure instanceof StepNotAllowedError) progress = 'started';
@@ -184,7 +185,7 @@ function attemptUntilDone(
       const { code, reason } =
         (progress === 'under-way' ? undefined : handler.onAttemptsExhausted?.(step, evidence)) ??
         describeStepFailure(execution, { ...status, evidence }, 'attempts');
-      throw new PauseError(status.timeoutCode ?? code, reason);
+      throw new PauseError(status.timeoutCode ?? code, status.reason ?? reason);
     }
     await context.record({ type: 'step.retried', step: step.id, detail: status.evidence });
     return { status, afterMs: failure === undefined ? result.afterMs : undefined };

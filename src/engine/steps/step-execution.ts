@@ -108,7 +108,7 @@ function createTimeoutPause(execution: StepExecution, pending: PendingStep): Pau
     if (isSilenceUnexpected && error instanceof ShellError) return createUnresponsiveHostPause(step.node, error, when);
   }
   const { code, reason } = describeStepFailure(execution, status);
-  return new PauseError(status.timeoutCode ?? code, { ...reason, ...omitUndefined({ acceptable: status.acceptable }) });
+  return new PauseError(status.timeoutCode ?? code, { ...(status.reason ?? reason), ...omitUndefined({ acceptable: status.acceptable }) });
 }
 
 /** Returns whether the step is still in the checks that precede its change. */

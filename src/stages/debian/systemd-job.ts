@@ -135,15 +135,20 @@ async function waitForUnitEnd(shell: HostShell, unit: string): Promise<RemoteJob
  * Builds a result that makes the engine start the job again in one minute. apt waits for dpkg's lock but fails immediately on any other
  * lock, so an immediate retry would fail too.
  */
-export function buildPackageLockRetryResult(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
+export function buildPackageLockRetryResult(tool: string, node: string, by: string): Extract<StepProbeResult, { again: true }> {
   return { ...buildPackageLockWaitResult(tool, node, by), again: true, afterMs: 60_000 };
 }
 
-export function buildPackageLockWaitResult(tool: 'apt' | 'dpkg', node: string, by: string): Extract<StepProbeResult, { yes: false }> {
+export function buildPackageLockWaitResult(tool: string, node: string, by: string): Extract<StepProbeResult, { yes: false }> {
   return {
     yes: false,
     evidence: `${tool} on ${node} is locked by ${by}`,
-    advice: `check that process on ${node} and wait for it to finish; then`,
+    reason: {
+      headline: `${tool} on ${node} is locked`,
+      evidence: `the lock is held by ${by}`,
+      advice: (retry) =>
+        rich`check that process on ${node} and wait for it to finish, or answer its question if it has one; then: ${retry}`,
+    },
   };
 }
 
