@@ -240,6 +240,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       const result = getFinalMachineResult(event, state);
       const remaining = result.remaining.map((note) => replaceLeadingName(String(note), event.node));
       const text = `${event.node}: ${formatMachineResult({ ...result, remaining })}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}${event.hasOutdatedCeph === true ? '; its Ceph daemons still run old code' : ''}`;
+      const damaged = event.unrecoveredGuests?.flatMap(({ title }) => (away.includes(title) ? [] : title)) ?? [];
+      if (damaged.length > 0) return warning(`${text}; not recovered: ${damaged.join(', ')}`);
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
     case 'warned':

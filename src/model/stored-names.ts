@@ -115,6 +115,7 @@ const eventLayout = {
   limit: { ...plainFinding, stuckGuests: { method: false } },
   findings: finding,
   accepted: finding,
+  unrecoveredGuests: plainFinding,
   after: postRunCheck,
 } as const;
 

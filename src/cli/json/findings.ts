@@ -132,6 +132,8 @@ export const warnings = list(
     isAgentGivenUp: internalField,
     isStartedByReboot: internalField,
     stoppedVmid: internalField,
+    isLost: internalField,
+    missedShares: internalField,
     isWait: [flag, 'True if the warning says what the run is waiting for.'],
     isRemainingWork: [flag, 'True if the warning describes work that the run has left undone.'],
   }),

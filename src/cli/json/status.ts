@@ -90,6 +90,7 @@ export const turnResult = named(
     isSkippedForFault: [flag, 'True if the guest was left unchanged, because it could not get its backup or its storage had no room.'],
     faultyPool: [optional(text), 'The storage that was full or unhealthy when the guest failed, as `NODE/STORAGE`.'],
     failedReplicationJobs: [optional(list(text)), 'The replication jobs that failed during its reboot.'],
+    unrecoveredGuests: internalField,
     lackedSnapshotSpace: [flag, 'True if its storage had no room for its snapshot.'],
     hasNewerUpdates: [flag, 'True if newer updates appeared during the run.'],
   }),

@@ -3,12 +3,14 @@ import { mergeBaselines } from '../../gates/machine-health/health-baseline.ts';
 import { isVmidReused } from '../../model/guests/guest.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import type { GuestHealthBaseline, MachineBaseline } from '../../model/health/health.ts';
+import { shellProbe, type GuestHealthBaseline, type MachineBaseline, type UnrecoveredGuest } from '../../model/health/health.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { MachinePatchStage, RecoveryProbeTarget } from '../context/runtime.ts';
 import { replaceEditedChecks } from './configured-checks.ts';
 import { compareWithBaseline, omitProbesInsideWithdrawnGuest } from './health-probes.ts';
 import { isGuestGoneAfterPause } from '../context/deleted-guests.ts';
+import { findDoubt } from '../turns/remaining-work.ts';
+import type { RunState } from '../journal/run-state.ts';
 import { hasWave } from '../journal/turn-waves.ts';
 
 /** Lists the baselines of the guests that were restarted, the machines that were patched successfully, and the nodes that serve storage. */
@@ -21,7 +23,19 @@ export function listRunBaselines(context: RunContext): readonly MachineBaseline[
 /** Also lists the outdated baselines, because the run that has patched a guest since took this run's damage for its normal state. */
 export function listFinalBaselines(context: RunContext): readonly MachineBaseline[] {
   const outdated = listOutdatedBaselines(context).filter((baseline) => !isReplaced(baseline, context));
-  return mergeBaselines([...listRunBaselines(context), ...outdated]);
+  return omitRecordedDoubts(mergeBaselines([...listRunBaselines(context), ...outdated]), context);
+}
+
+/**
+ * A doubt has been reported, and each refresh looks at it again, so it must not come back as damage. What the machine has lost since then
+ * still counts if it is beyond doubt: its shell, its mounts and devices, and what it serves to the nodes.
+ */
+export function omitRecordedDoubts(baselines: readonly MachineBaseline[], context: RunContext): readonly MachineBaseline[] {
+  return baselines.map((baseline) =>
+    findDoubt(baseline.title, context.state()) === undefined
+      ? baseline
+      : { ...baseline, probes: baseline.probes.filter((name) => name === shellProbe), system: { mounts: baseline.system?.mounts ?? [] } },
+  );
 }
 
 export function listOutdatedBaselines(context: RunContext): readonly MachineBaseline[] {
@@ -80,4 +94,14 @@ export function buildRecoveryTargets(
 export function isAwaitingOwnVerification(title: string, context: RunContext): boolean {
   const { waves, nodesDone } = context.state();
   return hasWave({ waves }, 'turn', title) && nodesDone.every(({ node }) => node !== title);
+}
+
+/** Finds a guest that did not recover in the last node's turn, together with that node and the end of its turn. */
+export function findUnrecoveredGuest(
+  title: string,
+  { nodesDone }: Pick<RunState, 'nodesDone'>,
+): { readonly guest: UnrecoveredGuest; readonly node: string; readonly atMs: number } | undefined {
+  return nodesDone.flatMap(({ node, atMs, unrecoveredGuests = [] }) =>
+    unrecoveredGuests.flatMap((guest) => (guest.title === title ? { guest, node, atMs } : [])),
+  )[0];
 }

@@ -1,10 +1,18 @@
 /** Runs a final health check on everything that the run has touched. */
 import { listDownNodesAndGuests } from '../../gates/machine-health/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
-import type { HealthProblem } from '../../model/health/health.ts';
+import { toHealthProblem, type HealthProblem } from '../../model/health/health.ts';
+import type { Cause } from '../../model/run/cause.ts';
+import { rich } from '../../model/text/rich-text.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../context/run-context.ts';
-import { buildRecoveryTargets, isAwaitingOwnVerification, listFinalBaselines, listPatchedMachines } from './baselines.ts';
+import {
+  buildRecoveryTargets,
+  findUnrecoveredGuest,
+  isAwaitingOwnVerification,
+  listFinalBaselines,
+  listPatchedMachines,
+} from './baselines.ts';
 import { waitForRecovery } from './recovery-gate.ts';
 import type { RecoveryProbeTarget } from '../context/runtime.ts';
 import type { WaitNotice } from '../waiting/wait.ts';
@@ -38,8 +46,20 @@ export async function checkFinalHealth(context: RunContext): Promise<FinalHealth
   const damaged = [...nodes.filter(({ subject }) => gone.every((other) => other.subject !== subject)), ...unresponsive];
   return {
     after: damaged.length === 0 ? after : { displacedGuests: [], oldQemu: [], ...after, unresponsive: damaged },
-    unhealthy: [...gone, ...damaged],
+    unhealthy: [...gone, ...damaged].map((problem) => addCauseInNodeTurn(problem, context)),
   };
+}
+
+function addCauseInNodeTurn(problem: HealthProblem, context: RunContext): HealthProblem {
+  const { node, guest } = findUnrecoveredGuest(problem.subject, context.state()) ?? {};
+  if (guest === undefined) return problem;
+  const cause: Cause = {
+    code: 'guest.unresponsive',
+    headline: `it did not recover when ${node} was patched`,
+    evidence: String(problem.problem),
+    advice: rich`repair it, and the next refresh ends this problem${guest.advice === undefined ? '' : rich`; or ${guest.advice}`}`,
+  };
+  return toHealthProblem(problem.subject, cause);
 }
 
 /**

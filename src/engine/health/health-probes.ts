@@ -79,7 +79,7 @@ export async function takeGuestBaseline(
   let reading: SystemReading | undefined;
   const getAddress = () => reading?.addresses[0] ?? ssh?.address;
   const probeOnce = async (probes: readonly string[]): Promise<readonly string[]> => {
-    const hostShell = await connect(subject, context);
+    const hostShell = await connectToMachine(subject, context);
     const results = [...(await pingAgent(probes, hostShell))];
     if (probes.includes(shellProbe)) {
       const result = await tryInside(readSystemBaseline(hostShell));
@@ -146,7 +146,7 @@ async function probeMachine(
   context: RunContext,
 ): Promise<readonly (ProbeResult | Regression)[]> {
   const { probes, system = {} } = baseline;
-  const hostShell = await connect(baseline, context);
+  const hostShell = await connectToMachine(baseline, context);
   const results: (ProbeResult | Regression)[] = [...(await pingAgent(probes, hostShell))];
   // The address is read again, because DHCP may have changed it.
   let addresses: readonly string[] = [];
@@ -161,7 +161,7 @@ async function probeMachine(
 }
 
 /** Looks up how the machine is reached now. This runs nothing on the machine itself. */
-async function connect({ title, guest }: HealthSubject, context: RunContext): Promise<HostShell> {
+export async function connectToMachine({ title, guest }: HealthSubject, context: RunContext): Promise<HostShell> {
   const { config, ports } = context.runtime;
   const access = getMachineSshTarget(config, { node: title, ...omitUndefined({ guest }) });
   const host = { name: title, own: false, ...access };

@@ -1,4 +1,4 @@
-/** Records what works in each guest before its restart, and holds the run until everything that it has disrupted works as before. */
+/** Records what works in each guest before its restart, and holds further nodes back until everything that it has disrupted works as before. */
 import { findPostRestartHealthProblem, type ProbeResult, type Regression } from '../../gates/machine-health/recovery.ts';
 import { defaultVoteLossDelayMs } from '../../gates/disruption/routers.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -11,6 +11,8 @@ import {
   type GuestHealthBaseline,
   type HealthProblem,
   type MachineBaseline,
+  shellProbe,
+  type UnrecoveredGuest,
 } from '../../model/health/health.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
@@ -18,8 +20,9 @@ import { createSemaphore } from '../../ports/semaphore.ts';
 import type { RunContext } from '../context/run-context.ts';
 import type { RecoveryProbeTarget } from '../context/runtime.ts';
 import { isTransientError } from '../errors/transient-errors.ts';
-import { buildRecoveryTargets, listNodeBaselines, listRunBaselines, toMachineBaseline } from './baselines.ts';
-import { takeGuestBaseline, type ShareServerLocator } from './health-probes.ts';
+import { buildRecoveryTargets, listNodeBaselines, listRunBaselines, omitRecordedDoubts, toMachineBaseline } from './baselines.ts';
+import { connectToMachine, takeGuestBaseline, type ShareServerLocator } from './health-probes.ts';
+import { mountMissedShares, type ShareClient } from './missed-shares.ts';
 import { readServedResources } from './served-resources.ts';
 import type { MachineIdentity } from '../../gates/disruption/dependencies.ts';
 import { minutesToMs } from '../waiting/step-timeouts-and-attempts.ts';
@@ -101,15 +104,56 @@ export async function waitForRestartedGuestsOrPause(
   stoppedVmids: readonly number[] = [],
   failedVmids: readonly number[] = [],
 ): Promise<void> {
-  const ignored = [...context.state().acceptedDown, ...stoppedVmids];
-  const baselines = getBaselines(turn, context).filter(({ vmid }) => !ignored.includes(vmid));
+  const baselines = await prepareRestartedGuests(turn, stoppedVmids, context);
   const formatHeadline = (names: string, isOne: boolean) =>
     `${names} ${isOne ? 'has' : 'have'} not recovered from the ${describeInterruption(baselines)} for ${turn}`;
+  const failed = baselines.filter(({ vmid }) => failedVmids.includes(vmid)).map(({ title }) => title);
+  await waitForBaselinesOrPause(turn, baselines.map(toMachineBaseline), formatHeadline, context, failed);
+}
+
+/** Waits like `waitForRestartedGuestsOrPause`, but returns the guests that do not recover in time. */
+export async function listUnrecoveredGuests(
+  turn: string,
+  context: RunContext,
+  stoppedVmids: readonly number[],
+): Promise<readonly UnrecoveredGuest[]> {
+  const baselines = await prepareRestartedGuests(turn, stoppedVmids, context);
+  const problems = await waitForBaselines(turn, baselines.map(toMachineBaseline), context);
+  return baselines.filter(({ title }) => problems.some(({ subject }) => subject === title)).map(({ vmid, title }) => ({ vmid, title }));
+}
+
+/** Mounts the shares that the restarted guests have missed, and returns the baselines that they have to pass. */
+async function prepareRestartedGuests(
+  turn: string,
+  stoppedVmids: readonly number[],
+  context: RunContext,
+): Promise<readonly GuestHealthBaseline[]> {
+  const ignored = [...context.state().acceptedDown, ...stoppedVmids];
+  const baselines = getBaselines(turn, context).filter(({ vmid }) => !ignored.includes(vmid));
+  await mountMissedShares(
+    turn,
+    baselines.flatMap((baseline) => toShareClient(baseline, context) ?? []),
+    context,
+  );
   // corosync goes on counting the quorum device for a while after its router has stopped.
   if (baselines.some(({ qdeviceNodes }) => qdeviceNodes !== undefined))
     await waitForDuration(context.getClusterState().voteLossDelayMs ?? defaultVoteLossDelayMs, context);
-  const failed = baselines.filter(({ vmid }) => failedVmids.includes(vmid)).map(({ title }) => title);
-  await waitForBaselinesOrPause(turn, baselines.map(toMachineBaseline), formatHeadline, context, failed);
+  return baselines;
+}
+
+/** Returns `undefined` for a guest that has not been restarted, or that the run may no longer enter. */
+function toShareClient(guest: GuestHealthBaseline, context: RunContext): ShareClient | undefined {
+  const { vmid, title, system = {}, shareServers, isMigratedLive } = guest;
+  if (isMigratedLive === true || listVmidsAwaitingStart(context.state().temporaryChanges).includes(vmid)) return undefined;
+  const baseline = toMachineBaseline(guest);
+  if (!buildRecoveryTargets([baseline], false, context).some(({ expected }) => expected.includes(shellProbe))) return undefined;
+  return {
+    title,
+    shares: system.bootShares ?? [],
+    awaitsBoot: system.booted === true,
+    hasGuestServer: shareServers !== undefined,
+    connect: () => connectToMachine(baseline, context),
+  };
 }
 
 /**
@@ -125,7 +169,7 @@ export async function verifyEarlierTurnsOrPause(nextNode: string, context: RunCo
   const ignored = [...acceptedDown, ...listVmidsAwaitingStart(temporaryChanges)];
   const running = valueOrDefault(context.getClusterState().guests, []).filter(isKnownToBeRunning);
   const nodes = context.getClusterState().nodes.filter(({ name, online }) => online && !acceptedUnhealthyNodes.includes(name));
-  const baselines = listRunBaselines(context).filter(({ title, guest }) =>
+  const baselines = omitRecordedDoubts(listRunBaselines(context), context).filter(({ title, guest }) =>
     guest === undefined
       ? nodes.some(({ name }) => name === title)
       : running.some(({ vmid }) => vmid === guest.vmid && !ignored.includes(vmid)),
@@ -138,6 +182,18 @@ export async function verifyEarlierTurnsOrPause(nextNode: string, context: RunCo
   return suspects.length > 0;
 }
 
+function waitForBaselines(
+  turn: string,
+  baselines: readonly MachineBaseline[],
+  context: RunContext,
+  failedTitles: readonly string[] = [],
+): Promise<readonly HealthProblem[]> {
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
+  const notice = { subject: turn, afterMs: warnAfterMs, cleared: 'its guests answer again' };
+  const wait = { purpose: 'precondition', timeoutMs, notice, reportsTimeout: true } as const;
+  return waitForRecovery(buildRecoveryTargets(baselines, false, context), wait, context, failedTitles);
+}
+
 async function waitForBaselinesOrPause(
   turn: string,
   baselines: readonly MachineBaseline[],
@@ -145,10 +201,7 @@ async function waitForBaselinesOrPause(
   context: RunContext,
   failedTitles: readonly string[] = [],
 ): Promise<void> {
-  const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
-  const notice = { subject: turn, afterMs: warnAfterMs, cleared: 'its guests answer again' };
-  const targets = buildRecoveryTargets(baselines, false, context);
-  const problems = await waitForRecovery(targets, { purpose: 'precondition', timeoutMs, notice }, context, failedTitles);
+  const problems = await waitForBaselines(turn, baselines, context, failedTitles);
   if (problems.length === 0) return;
   const damaged = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
   const unhealthyNodes = damaged.flatMap(({ title, guest }) => (guest === undefined ? [title] : []));
@@ -156,7 +209,7 @@ async function waitForBaselinesOrPause(
   throw new PauseError('guest.unresponsive', {
     headline: formatHeadline(formatShortList(damaged.map(({ title }) => title)), damaged.length === 1),
     evidence: problems.map(formatHealthProblem).join('; '),
-    advice: (retry) => rich`bring ${it} back first, because ${retry} continues the run without waiting for ${it} again`,
+    advice: (retry) => rich`repair ${it}, then: ${retry} (the run does not wait for ${it} again)`,
     guestsDown: damaged.flatMap(({ guest }) => guest?.vmid ?? []),
     ...(unhealthyNodes.length === 0 ? {} : { unhealthyNodes }),
   });
@@ -185,7 +238,7 @@ export async function hasGuestRecovered(vmid: number, context: RunContext): Prom
  */
 export function waitForRecovery(
   targets: readonly RecoveryProbeTarget[],
-  wait: Pick<Wait<unknown>, 'purpose' | 'timeoutMs' | 'notice'>,
+  wait: Pick<Wait<unknown>, 'purpose' | 'timeoutMs' | 'notice' | 'reportsTimeout'>,
   context: RunContext,
   failedTitles: readonly string[] = [],
 ): Promise<readonly HealthProblem[]> {

@@ -57,12 +57,14 @@ export async function readSystemBaseline(hostShell: HostShell): Promise<SystemRe
   const hosts = valueOrDefault(facts.hosts, []);
   const [active, fstab] = [valueOrDefault(facts.mounts, undefined), valueOrDefault(facts.fstab, undefined)];
   const mounts = active?.paths.filter((path) => fstab?.paths.includes(path)) ?? [];
+  const bootShares = active?.paths.filter((path) => fstab?.bootShares.includes(path)) ?? [];
   const nofailShares = active?.paths.filter((path) => fstab?.nofailShares.includes(path)) ?? [];
   const workloads = listKnownWorkloads(await readWorkloads(hostShell, facts));
   const system = omitUndefined({
     booted: valueOrDefault(facts.booted, false) ? (true as const) : undefined,
     failedUnits: valueOrDefault(facts.failed, undefined),
     workloads: workloads.length === 0 ? undefined : workloads.map(serializeWorkload),
+    bootShares: bootShares.length === 0 ? undefined : bootShares,
     nofailShares: nofailShares.length === 0 ? undefined : nofailShares,
     resolvedName: findResolvedName(hosts, await runQueryList(hostShell, hosts.map(resolvesNameQuery))),
   });

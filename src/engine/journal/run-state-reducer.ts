@@ -261,7 +261,7 @@ function reduceEvent(
       const notes = done.hasOutdatedCeph === true ? toNoteFields([...listCauses(done), outdatedCephNote]) : {};
       state.nodesDone.push({ ...done, ...notes, atMs: at, ...(wasNodeSkippedAfterFailedDrain(event) ? { givenUp: true } : {}) });
       removeUnfinishedSteps(state, event.node);
-      return {};
+      return { acceptedDown: [...state.acceptedDown, ...(done.unrecoveredGuests?.map(({ vmid }) => vmid) ?? [])] };
     }
     case 'ceph.done': {
       const index = state.nodesDone.findIndex(({ node }) => node === event.node);

@@ -7,7 +7,7 @@ import { isScheduleHeldUp, isScheduleStale, type LastScheduleRun, type ScheduleS
 import { findNextStartMs } from '../../model/schedules/schedule-times.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { readMetricsHistory } from '../stored-runs/metrics-history.ts';
-import { getRunOutcome, markIfInterrupted } from '../outcome/outcome.ts';
+import { getRunOutcome, markIfInterrupted, isUnhealthyAtEnd } from '../outcome/outcome.ts';
 import type { RunHeader } from '../stored-runs/run-header.ts';
 import { isRunOver, type RunState } from '../journal/run-state.ts';
 import { findLastSuccess, listRunHeaders, readLatestAndUnfinishedRuns, readRun } from '../stored-runs/stored-runs.ts';
@@ -162,10 +162,12 @@ function listRemainingMachines(state: RunState): readonly string[] {
 }
 
 /** A reserved machine never had an open problem. */
-function hasProblemEnded(title: string, { plan }: RunState, records: readonly MachineRecord[]): boolean {
-  if (plan?.skippedMachines.some(({ subject, isReserved }) => subject === title && isReserved === true) === true) return false;
+function hasProblemEnded(title: string, state: RunState, records: readonly MachineRecord[]): boolean {
+  if (state.plan?.skippedMachines.some(({ subject, isReserved }) => subject === title && isReserved === true) === true) return false;
   const record = findMachineRecord(records, title);
-  return record?.unfinished?.length === 0 && listUnpassedTurns(record).length === 0;
+  // Damage that only the final check has found leaves no unfinished work.
+  const unfinished = record && (record.unfinished ?? (isUnhealthyAtEnd(title, state) ? [] : undefined));
+  return unfinished?.length === 0 && listUnpassedTurns(record).length === 0;
 }
 
 function hasDoubtEnded(title: string, state: RunState, records: readonly MachineRecord[]): boolean {

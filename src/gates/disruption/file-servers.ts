@@ -1,6 +1,9 @@
 /** Recognises the machines that serve files, and the guests whose shares other guests mount by themselves. */
 import type { GuestHealthBaseline, ShareServer } from '../../model/health/health.ts';
 
+/** A file server that is still silent this long after its start no longer holds its clients back. */
+export const shareServerStartupS = 5 * 60;
+
 interface RecordedBaselines {
   readonly baselines: readonly { readonly guests: readonly GuestHealthBaseline[] }[];
 }

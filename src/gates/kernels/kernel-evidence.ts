@@ -45,7 +45,8 @@ export function addKernelEvidence(cluster: ClusterState, config: Config, isInRun
     const lasting = problems.filter((problem) => isLasting(problem) && (areCrashesCertain || problem.area !== 'boot'));
     const excuse = cluster.bootFindings?.[record.node]?.wasShutDown === true ? [{ type: 'shut-down' } as const] : [];
     const isClean = watched.some((other) => other.record === record && record.baseline !== undefined && isBootClean(other.verdict));
-    const isProven = isClean && hasRunLongEnough(host.facts) && isKernelAwaited(record, cluster, config);
+    const isProven =
+      isClean && record.failure?.guests === undefined && hasRunLongEnough(host.facts) && isKernelAwaited(record, cluster, config);
     const proof = isProven && bootId.known ? [{ type: 'proven', bootId: bootId.value } as const] : [];
     return [...read, ...excuse, ...proof, { type: 'running' }, { type: 'judged', failure: toKernelFailure(lasting) }];
   };

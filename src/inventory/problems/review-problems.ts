@@ -24,6 +24,7 @@ import {
   listProbeRegressions,
   type DamageInspection,
 } from './inspect-damage.ts';
+import { clearFailuresOfRepairedGuests } from './repaired-guests.ts';
 import { recheckNodeObstacle } from './node-obstacles.ts';
 import { updateWorseningProblems } from './worsening-problems.ts';
 import { judgeTurn } from '../../engine/outcome/turn-result.ts';
@@ -73,6 +74,7 @@ export async function reviewOpenProblems(runtime: Runtime, cluster: ClusterState
       records.map((record) => noteKeepSetting(reviewAutostart(reviewShutdown(update(record), cluster), cluster), cluster, runtime)),
     cluster,
   );
+  await clearFailuresOfRepairedGuests(runtime, cluster);
 }
 
 /** The setting can depend on a guest's tags and pool, which `status` and the messages do not read. */

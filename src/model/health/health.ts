@@ -39,6 +39,8 @@ export interface SystemBaseline {
   readonly workloads?: readonly string[];
   /** The mount points of the file systems that `/etc/fstab` mounts at boot. */
   readonly mounts?: readonly string[];
+  /** The network shares that `/etc/fstab` mounts at boot, and that were mounted. */
+  readonly bootShares?: readonly string[];
   /** The shares that `/etc/fstab` mounts with `nofail`, and that were mounted. */
   readonly nofailShares?: readonly string[];
   /** A host name that the machine could resolve. */
@@ -84,6 +86,14 @@ export interface HealthSubject {
 }
 
 export interface MachineBaseline extends HealthSubject, HealthBaseline {}
+
+/** A guest that did not work as before at the end of the last node's turn. */
+export interface UnrecoveredGuest {
+  readonly vmid: number;
+  readonly title: string;
+  /** The node's way back, if its new kernel is suspect. */
+  readonly advice?: RichText;
+}
 
 export interface HealthProblem {
   /** The name of the affected node, guest, machine or device. */

@@ -8,7 +8,7 @@ import type { PreRebootSummary } from '../cluster/node-summary.ts';
 import type { Finding } from './finding.ts';
 import type { GuestIdentity } from '../guests/guest.ts';
 import type { PostRunGuestCheck } from '../guests/final-guest-state.ts';
-import type { GuestHealthBaseline, ServedResources, HealthProblem } from '../health/health.ts';
+import type { GuestHealthBaseline, ServedResources, HealthProblem, UnrecoveredGuest } from '../health/health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason, Postponement } from './pause.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -295,6 +295,8 @@ export type RunEvent =
       readonly hasNewerUpdates?: true;
       /** The IDs of the replication jobs that failed during the node's reboot. */
       readonly failedReplicationJobs?: readonly string[];
+      /** The guests that the run has stopped waiting for, because no other node's turn remained. */
+      readonly unrecoveredGuests?: readonly UnrecoveredGuest[];
     }
   /** `restarted` counts the node's Ceph daemons that were restarted. `left` describes those that still run old code, with the reasons. */
   | { readonly type: 'ceph.done'; readonly node: string; readonly restarted: number; readonly left: readonly string[] }
@@ -315,8 +317,12 @@ export type RunEvent =
       readonly isWait?: true;
       /** True if the guest was stopped, and its node's reboot starts it. */
       readonly isStartedByReboot?: true;
-      /** The guest that its owner has stopped, so that the run does not expect it to work. */
+      /** The guest that has stopped, and that the run no longer waits for. */
       readonly stoppedVmid?: number;
+      /** True if nothing shows that its owner has stopped that guest. */
+      readonly isLost?: true;
+      /** The mount points of the network shares without which the machine has started. */
+      readonly missedShares?: readonly string[];
       /** True if the warning describes work that was left undone on the machine, so that the machine's result lists it too. */
       readonly isRemainingWork?: true;
       /** True if the machine got a rejected version during its upgrade, so that its turn ends as failed. */

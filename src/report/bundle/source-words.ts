@@ -268,8 +268,8 @@ prefetch-drain prefix prelook preparation prepare prepared preparing present pre
 prevent prevents preview previous previously print print-architecture print-uris print_new_entries print_pins printed printf
 prints priorities priority private privileged privileges probably probe probed probes problem problems problems.html proc
 procedure proceed process processes processess processing processstoppederror produced program program.js programs programss
-progress prometheus promises prompt property prose protect protect-off protect.failed protected protection proto prove proven
-provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
+progress prometheus promises prompt property prose protect protect-off protect.failed protected protection protects proto prove
+proven provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
 proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel
 proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service
 proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
@@ -400,17 +400,17 @@ alertmanager aliases all allowed allowedDevices allowsDrain alone also answered 
 approved apt aptHolds archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart atUptimeMs attempts
 authorization automatic available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupJobs
 backupListings backups badKernel balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun
-betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootSpace booted bootedAtS boots
-boundBytes boundFrom bridges brief broken brokenMachines brokenRepositories builds by byHand bytes cacheBytes cachedBytes
-calendars call called can canaries canary candidate cannotMove capacity cause causes ceph cephDaemons cephFs certainty certificate
-change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges
-clockOffsetMs clockSynchronised cloneOf clones cluster clusterHolds clusterName code codename codenames command comment
-commitsTurn companions completedMachines component components condition config configKey configured configuredLinks configuredName
-content contentType continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks corruptBackups count
-counter counts countsFromMs coverage cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage
-damagedNodes data dataAsOfMs dataServer dataset day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared
-degradedPools dependants describeRemedy description destination detail device devices differences digest diskUuids disks
-displacedGuests disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs
+betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootShares bootSpace booted
+bootedAtS boots boundBytes boundFrom bridges brief broken brokenMachines brokenRepositories builds by byHand bytes cacheBytes
+cachedBytes calendars call called can canaries canary candidate cannotMove capacity cause causes ceph cephDaemons cephFs certainty
+certificate change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock
+clockChanges clockOffsetMs clockSynchronised cloneOf clones cluster clusterHolds clusterName code codename codenames command
+comment commitsTurn companions completedMachines component components condition config configKey configured configuredLinks
+configuredName content contentType continuesAtMs controller copied_disks_gib copy copying corosyncConfig corosyncLinks
+corruptBackups count counter counts countsFromMs coverage cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves
+daemons damage damagedNodes data dataAsOfMs dataServer dataset day days deactivateProxlb deadlineKeys deadlines decided decision
+declaredShared degradedPools dependants describeRemedy description destination detail device devices differences digest diskUuids
+disks displacedGuests disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs
 dueRestart during earlierHaErrors earlierVolumes effect end endedAtMs endedByRestart ending endpoint enrolled entries
 equalPriorities error errorMs errors event everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion
 excusedUntilMs executable exhausted exitCode expected expectedKernel expectedVotes expires explanation exporter exposure
@@ -430,7 +430,7 @@ isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isComman
 isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade
 isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal
 isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive
-isLocal isLockedDown isManual isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold
+isLocal isLockedDown isLost isManual isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold
 isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort
 isPreparing isPresent isPrivileged isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall
 isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved isRestartDue isRestored isRetry isRollback
@@ -447,37 +447,37 @@ loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain 
 made maintenanceNode maintenanceRequested managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins
 marksNoFixes master masterAgeS matchers matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs
 mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members membership memory memoryBytes messageAtMs metadataBytes
-metadataPercent method microcode migrationNetwork minSize minuteOfDay missesWindow missing missingBytes missingDisks missingFiles
-missingFix missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts
-movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull
-needRestart needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork
-newer newest news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits
-nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number
-obstacle of offered offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart
-onlyStarts onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs
-osdStates osds osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output
-outstanding overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel
-passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs
-pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins
-place placed placedByHa plain plan planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes
-postponed precheck precondition preconditions present preventsSuccess priorities priority probes problem problems process
-processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes
-queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot
-rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy
-rebooted receiver recipe reclaimable recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs
-refused refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy
-remembered removal removals removed replaced replaces replacesRejected replica_age_minutes replicas replicated reportUrl
-repositories repository request requested requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses
-restartDue restartLeft restartReasons restartRisks restarted restartingUnits restarts restore restores restoresNode result
-resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks
-roomBytes root roughlyS routes row rows ruleId rules run runAtMs runOutcome running runningKernel runningMachine runningMachines
-runningSinceMs runs runsDetached runsPreviousKernel safe sampled save savedUntilMs scenarioText schedule schedules scope script
-sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations
-serverTasks servers servesNfs servesSmb service services set settings settled severity sha256 share shareServers shared shares
-shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs sinceVersion
-singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips skipsBlockedWork
-skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source sourceVersion spare
-sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
+metadataPercent method microcode migrationNetwork minSize minuteOfDay missedShares missesWindow missing missingBytes missingDisks
+missingFiles missingFix missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint
+mountPoints mounts movedBytes moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves
+naturallySorted nearlyFull needRestart needed neededDevices neededDisks needs needsPreparation needsReason needsRestart
+needsUnlock networkNodes newNetwork newer newest news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason
+node nodeId nodeJs nodeLimits nodePlans nodes nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted
+notStartedAgain note notes nowMs number obstacle of offered offers offlineServices oldCode oldQemu on onBehalfOf onBoot
+onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits open openAreas openShutdownVmids openShutdowns opensIn
+opensInMinutes optional origin originalDateMs osdStates osds osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome
+outcomes outdatedInMemory outdatedServices output outstanding overrides ownNode owner package packageManager packages paragraph
+parent partitions parts passedKernel passedRunPausedAtMs passes password patched patchedAtMs patchedMeanwhile path pathMounts
+patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers pending pendingPackages permissions phase phased pid pinned
+pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan planned plannedGuest plannedTurns plannedWork plugin policy
+pool pools port ports possibleFixes postponed precheck precondition preconditions present preventsSuccess priorities priority
+probes problem problems process processors program protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose
+pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError
+reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters
+rebootRequired rebootRequiredBy rebooted receiver recipe reclaimable recordedChanges redact redundancy redundantVolumes
+refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls rejectedBefore rejectedVersions rejections rejects
+release remainingDays remedy remembered removal removals removed replaced replaces replacesRejected replica_age_minutes replicas
+replicated reportUrl repositories repository request requested requiresApproval reservations reservedBy resolvedName restartAdvice
+restartCauses restartDue restartLeft restartReasons restartRisks restarted restartingUnits restarts restore restores restoresNode
+result resumedByTimer resumedPauses resumesAtMs returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo
+rollbacks roomBytes root roughlyS routes row rows ruleId rules run runAtMs runOutcome running runningKernel runningMachine
+runningMachines runningSinceMs runs runsDetached runsPreviousKernel safe sampled save savedUntilMs scenarioText schedule schedules
+scope script sdn security securitySinceMs securityUpdates seenAtS selections selector selectors sentTo seq series served server
+serverLocations serverTasks servers servesNfs servesSmb service services set settings settled severity sha256 share shareServers
+shared shares shortestBootMs showsReason shutdownFallbacks shutdownS shutsDown sid silencedBy silences silent silentAtMs sinceMs
+sinceVersion singleFaults size sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines skips
+skipsBlockedWork skipsLeadNode skipsSave smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source sourceVersion
+spare sparesStopped spec stage stages stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs
 startedAtMs startedAtS startsAt startsRun state status statuses stays staysOn step steps stopped stoppedVmid stoppedVmids stopping
 storage storageServers storages stranded stream streamBuilds strict stuck stuckGuests subState subject subjects subscribed suite
 summary supportEnd supportEndsOn suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template
@@ -487,9 +487,9 @@ trigger triggeredBy trusted trusts turn turnEnd turns type typeCount uid unatten
 undated undoes undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause
 unknownGroups unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched
 unpatchedGuests unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers
-unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS upMs upToDate update updateCommand
-updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use used usedBytes
-usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids
+unrecoveredGuests unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS upMs upToDate
+update updateCommand updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use used
+usedBytes usedReservationBytes usedShares user usuallyS uuid v value version versionId versions vmProcesses vmid vmidChanges vmids
 vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings
 wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore why whyUnknown
 windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs zfsPools

@@ -56,7 +56,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, ProblemCodeExplanatio
   },
   'guest.unresponsive': {
     means:
-      'A guest no longer works as it did before the run restarted it, or a node no longer serves a storage. No other node is patched while the run is paused.',
+      'A guest no longer works as it did before the run restarted it, or a node no longer serves a storage. The pause protects the nodes whose turn is still to come. After the last node, the run ends instead, and leaves a problem that ends when the guest works again.',
     fix: 'Open the console of the machine and fix the problem that the pause names, then resume the run. If you resume without fixing it, proxroll ignores this problem for the rest of the run.',
     more: 'proxroll tests the guest agent and the storages that the machine serves. In a guest that it patches, it also tests the configured `checks`, failed services, mounts and name resolution. Only what worked before counts. It compares after the restart and before each further node, and waits up to `deadlines.rejoin`.',
   },

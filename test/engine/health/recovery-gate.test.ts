@@ -168,7 +168,7 @@ for (const [guestsDown, headline, evidence, it] of [
     await harness.record(probed('pve2', shop, cache));
     for (const vmid of guestsDown) harness.world.guest(vmid).hangs = true;
     const { code, reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context));
-    const advice = `bring ${it} back first, because proxroll resume continues the run without waiting for ${it} again`;
+    const advice = `repair ${it}, then: proxroll resume (the run does not wait for ${it} again)`;
     assert.deepEqual(withPlainText([code, reason]), ['guest.unresponsive', { headline, evidence, advice, guestsDown }]);
     assert.equal(Math.floor(harness.elapsedMs / 60_000), 3);
     assert.equal(harness.listEvents('warned')[0]?.headline, `waiting up to 3 min for restarted guests: ${evidence}`);

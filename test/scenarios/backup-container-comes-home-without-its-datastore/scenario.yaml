@@ -1,6 +1,6 @@
 intent: A run must not go on, or report success, when the backup server that it moved serves its storage to no node any more
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 guests:
   130:
     kind: lxc

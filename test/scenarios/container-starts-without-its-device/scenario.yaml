@@ -13,5 +13,4 @@ config: { guests: { by_vmid: { 121: shutdown } }, deadlines: { rejoin: 2 } }
 do:
   - { when: pve2 goes down, node: pve2, changes-file: /dev/nvidia-uvm }
 expect:
-  run: paused
-  pause: guest.unresponsive
+  run: finished

@@ -1,6 +1,6 @@
 intent: A container whose cgroup rule no longer covers its device must be named
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 nodes: { pve2: { files: { /dev/nvidia-uvm: 'c 508:0' } } }
 guests:
   121:

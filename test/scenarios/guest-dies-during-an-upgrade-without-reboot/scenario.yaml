@@ -2,6 +2,7 @@ intent: A guest that dies while its node is upgraded in place must pause the run
 world: three-nodes
 due: []
 nodes:
+  pve1: { pending: [{ name: tzdata, to: '2026b-1' }] }
   pve2:
     pending:
       - { name: pve-qemu-kvm, to: '10.2.1-1' }

@@ -1,6 +1,6 @@
 intent: A run must pause if a container starts without the share that its node had mounted for it
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 nodes:
   pve2: { files: { /etc/fstab: "192.0.2.5:/films /mnt/films nfs _netdev 0 0\n" } }
 machines: { 192.0.2.5: { name: nas, product: omv } }

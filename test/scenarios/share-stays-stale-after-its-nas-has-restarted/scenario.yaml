@@ -1,6 +1,6 @@
 intent: A share that a node mounts from a NAS VM must answer again after the VM's restart, or the run must pause
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 nodes:
   pve3:
     files:

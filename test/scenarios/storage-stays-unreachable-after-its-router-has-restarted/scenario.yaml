@@ -1,6 +1,6 @@
 intent: A storage that the nodes reached through a router VM must be active again after its restart, or the run must pause
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 routes: [{ through: 130, to: 198.51.100.5 }]
 storages: { remote: { type: nfs, server: 198.51.100.5 } }
 guests:

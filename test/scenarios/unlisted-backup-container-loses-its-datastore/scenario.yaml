@@ -1,6 +1,6 @@
 intent: A backup server that proxroll may not enter must still serve its storage after its restart
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 guests:
   130: { kind: lxc, name: keeper, on: pve2, memory: 2GiB, inside: {} }
 storages: { nightly: { type: pbs, server: 10.98.0.130 } }

@@ -1,6 +1,6 @@
 intent: A VM with checks that hangs after a live migration must stop the run
 world: three-nodes
-due: [pve2]
+due: [pve2, pve1]
 guests:
   102: { config: { agent: '1' }, inside: { services: [nginx.service] } }
 config:

@@ -8,7 +8,6 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { shellProbe, type MachineBaseline, type NodeResourceUse, type ServedResources } from '../../../model/health/health.ts';
-import { findDoubt } from '../../../engine/turns/remaining-work.ts';
 import { ignoredUnitPattern } from '../../../model/health/systemd-units.ts';
 import { formatWorkload, parseWorkload, type Workload } from '../../../model/health/workload.ts';
 
@@ -90,12 +89,7 @@ export function getRecordedBaseline({ node: title, steps: [step] }: MachinePlan,
     ...omitUndefined({ guest: step.guest, uid: step.guestUid, address: addresses?.[0] }),
     system: {
       mounts: mounts.filter((path) => lasting.includes(buildAutostartKey('mounts', path))),
-      // The doubt about a machine's services has been reported, and must not come back as damage.
-      ...omitUndefined({
-        failedUnits: findDoubt(title, context.state()) === undefined ? failed : undefined,
-        workloads,
-        resolvedName: resolves?.[0],
-      }),
+      ...omitUndefined({ failedUnits: failed, workloads, resolvedName: resolves?.[0] }),
     },
     ...parseServedResources(lists),
   };

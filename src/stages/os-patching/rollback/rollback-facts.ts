@@ -17,6 +17,7 @@ import { getStepKindWithoutStage, type MachineStep } from '../../../model/plan/s
 import { measureAge, type Age } from '../../../model/time/age.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { getRestartStatus } from '../../../engine/turns/machine-changes.ts';
+import { findUnrecoveredGuest } from '../../../engine/health/baselines.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { getSiblingStepId } from '../../../engine/turns/step-ids.ts';
@@ -100,8 +101,10 @@ export function decideGuestRollback(
   context: RunContext,
   cause: { readonly isCausedByUpgrade: boolean },
 ): RollbackDecision {
+  // What a guest has lost in its node's turn, such as a device, may be none of its own update's doing.
+  const lostAtMs = findUnrecoveredGuest(step.node, context.state())?.atMs ?? -Infinity;
   return decideRollback({
-    ...cause,
+    isCausedByUpgrade: cause.isCausedByUpgrade && (getSnapshotTimeMs(step, context) ?? Infinity) >= lostAtMs,
     setting: getPlannedSettings(step, context).snapshot,
     isProtectedServer: findProtectedDataServer(step, context) !== undefined,
     isLockedOut: findMachinePlan(step.node, context.state())?.isRollbackLockedOut === true,

@@ -36,7 +36,8 @@ import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts'
 import { rejectVersionsOfFailedUpgrade } from '../rollback/reject-versions.ts';
 import { limitWaitForNameServer } from '../health/silent-name-servers.ts';
 import { buildWaveName } from '../../../engine/journal/turn-waves.ts';
-import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { listSharesMissedAtStart, mountMissedShares } from '../../../engine/health/missed-shares.ts';
+import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 
 /** Creates the steps that record what runs on a machine before patching and check that the same things run afterwards. */
 export function createHealthComparisonStepHandlers(
@@ -160,16 +161,21 @@ async function recordDoubtOnce(
 const failTurn: OnDifference = async (step, verdict, context) => {
   const code = verdict.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
   const reason = describeRegression(step, verdict.evidence.join('; '));
-  if (verdict.lostShares.length > 0) {
+  const advice = adviseOnShares(step.node, verdict.lostShares, listSharesMissedAtStart(step.node, context.state()));
+  if (advice !== undefined) {
     await rejectUpdateIfTakenBack(step, context);
-    const advice = rich`check that the server of ${formatShortList(verdict.lostShares)} answers, and restart ${step.node}; otherwise ${reason.advice}`;
-    throw new PauseError('check.blocked', { ...reason, advice });
+    throw new PauseError('check.blocked', { ...reason, advice: rich`${advice}; otherwise ${reason.advice}` });
   }
   if (verdict.settling.endedBy !== 'deadline') throw new PauseError(code, reason);
   const evidence = `${reason.evidence}; it was still starting after ${context.runtime.config.deadlines.rejoin} min`;
-  const advice = rich`if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}`;
-  throw new PauseError(code, { ...reason, evidence, advice });
+  throw new PauseError(code, { ...reason, evidence, advice: rich`if it is only slow, raise deadlines.rejoin; otherwise ${reason.advice}` });
 };
+
+/** A share that is missing, or was when the services started, would explain any damage. Returns `undefined` if there is none. */
+function adviseOnShares(machine: string, lost: readonly string[], missedAtStart: readonly string[]): RichText | undefined {
+  if (lost.length > 0) return rich`check that the server of ${formatShortList(lost)} answers, and run in ${machine}: ${cmd`mount -a`}`;
+  return missedAtStart.length === 0 ? undefined : `restart what needs ${formatShortList(missedAtStart)}, which was mounted late`;
+}
 
 /**
  * Handles a guest that is unhealthy after its upgrade and whose restart was postponed until its node reboots. A restart may repair the
@@ -225,6 +231,9 @@ async function probeHealth(
   const comparison = progress.afterHooks === 'failed' ? excuseByFailedHook(found) : found;
   const isQuiet = listHealthProblems(comparison).length === 0 && (progress.verdict?.evidence.length ?? 0) === 0;
   const startup = isQuiet ? { isBooting: false, jobs: [] } : await observeStartup(getHostShell(context, step.node));
+  const hasRestarted = observation.lists['start']?.[0] !== baseline['start']?.[0];
+  if (comparison.lostShares.length > 0 && hasRestarted && !startup.isBooting && progress.hasTriedMounts !== true)
+    return mountSharesAndVerifyAgain(step, comparison.lostShares, context);
   const atMs = ports.clock.elapsed() - progress.beganMs - progress.uncountedMs;
   const poll = { atMs, comparison, startup, isLastChance: isLastChanceForRollback(step, context) };
   const limitMs = minutesToMs(config.deadlines.rejoin);
@@ -259,6 +268,17 @@ async function probeHealth(
       await warnOfNotAutostarted(step, comparison.notAutostarted, context);
       return { yes: true, watchedMs: Math.round(atMs - verdict.settling.sinceMs - stableForMs) };
   }
+}
+
+async function mountSharesAndVerifyAgain(step: MachineStep, shares: readonly string[], context: RunContext): Promise<StepProbeResult> {
+  const { clock } = context.runtime.ports;
+  const [progress, beganMs] = [getVerificationProgress(step, context), clock.elapsed()];
+  const connect = () => Promise.resolve(getHostShell(context, step.node));
+  await mountMissedShares(step.node, [{ title: step.node, shares, connect }], context);
+  progress.hasTriedMounts = true;
+  progress.uncountedMs += clock.elapsed() - beganMs;
+  progress.verdict = undefined;
+  return { yes: false, evidence: `it started without ${formatShortList(shares)}`, alsoMs: progress.uncountedMs + verdictMarginMs };
 }
 
 /** Restart counts show what has happened between two polls, so a machine that is up needs fewer of them. */

@@ -11,6 +11,8 @@ interface VerificationProgress {
   /** It is set in the second pass, which `after-hooks.ts` describes. */
   afterHooks?: 'succeeded' | 'failed';
   verdict: HealthVerdict | undefined;
+  /** True once it has tried to mount the shares that the machine has missed at its start. */
+  hasTriedMounts?: true;
   /** When the machine's servers were first asked, counted from the beginning of the verification. */
   firstAskedAtMs?: number;
   /** The last damage that was seen. It is missing until the machine has answered. */

@@ -14,7 +14,7 @@ import { getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/g
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { measureAge } from '../../../model/time/age.ts';
 import { getAttempts, type Situation } from './situation.ts';
-import { findLatestBaseline, listShareServers } from '../../../gates/disruption/file-servers.ts';
+import { findLatestBaseline, listShareServers, shareServerStartupS } from '../../../gates/disruption/file-servers.ts';
 import type { ShareServer } from '../../../model/health/health.ts';
 import { getStartOrder } from '../../../gates/boot-safety/guest-autostart.ts';
 
@@ -127,9 +127,6 @@ export function isHeldByStartDelay(guest: GuestFacts, others: readonly GuestFact
     return how === 'start' && end === 'arrived' && endedAtMs !== undefined && measureAge(timeline, endedAtMs).ms < delayS * 1000;
   });
 }
-
-/** A file server that is still silent this long after its start no longer holds its clients back. */
-export const shareServerStartupS = 5 * 60;
 
 /**
  * Returns whether the guest would boot without a share, because the guest that serves it on this node is only just starting.

@@ -16,7 +16,7 @@ import {
 import { listUnusedFixNotes } from './unused-fixes.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import { drainAgainBeforeReboot } from './drain-again.ts';
-import { waitForRestartedGuestsOrPause } from '../../../engine/health/recovery-gate.ts';
+import type { UnrecoveredGuest } from '../../../model/health/health.ts';
 import { minutesToMs } from '../../../engine/waiting/step-timeouts-and-attempts.ts';
 import { getMaxWaitBeforeRebootMs } from './time-budget.ts';
 import { executeStepsConcurrently } from './waves.ts';
@@ -41,7 +41,7 @@ import { findWave } from '../../../engine/journal/turn-waves.ts';
 import { getUpgradePackages, planRebootWave, recordTogether } from './plan-turn.ts';
 import { cmd } from '../../../model/text/rich-text.ts';
 import { restoreAutostart } from '../steps/reboot/suspend-autostart.ts';
-import { mountMissedShares } from './guests/missed-shares.ts';
+import { blameUpdatesForGuests, waitForGuestsOfNode } from './guests/unrecovered-guests.ts';
 
 export async function rebootAndVerify(node: string, before: PlannedStepGroup, context: RunContext, afterPause: boolean): Promise<void> {
   const earlier = findWave(context.state(), 'after', node);
@@ -53,14 +53,14 @@ export async function rebootAndVerify(node: string, before: PlannedStepGroup, co
   if (earlier !== undefined && goesDown)
     await recordNewKernel(node, 'rebooting', getUpgradePackages(before, context), before.before, context.getClusterState(), context);
   if (goesDown) await waitUntilRebootMayBePrepared(node, context);
-  const failedReplicationJobs = await executeFinalWave(node, after, context);
+  const { failedReplicationJobs, unrecoveredGuests } = await executeFinalWave(node, after, context);
   await assertKernelRolledBack(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   const newerUpdates = earlier === undefined ? [] : describeNewerUpdates(node, context);
   const installed = getUpgradePackages(before, context);
   const unusedFixes = rebooted ? [] : await listUnusedFixNotes(node, installed, after, context);
   const rejected = listRejectedInstallNotes(node, context.state());
-  const done: RunEvent = {
+  const done: Extract<RunEvent, { type: 'node.done' }> = {
     type: 'node.done',
     node,
     packages: withAddedPackages(installed, node, context.state()).changes.length,
@@ -72,7 +72,10 @@ export async function rebootAndVerify(node: string, before: PlannedStepGroup, co
     ...omitUndefined({ hasOutdatedCeph: after.hasOutdatedCeph }),
   };
   if (context.state().pauses.length > 0) await forgetFailedReturn(node, context);
-  await recordTogether(recordEndOfKernelTrial(node, context), context.record(done));
+  if (unrecoveredGuests.length === 0) return recordTogether(recordEndOfKernelTrial(node, context), context.record(done));
+  // The end of the trial clears the failures of guests, so it must come first.
+  await recordEndOfKernelTrial(node, context);
+  await context.record({ ...done, unrecoveredGuests: await blameUpdatesForGuests(unrecoveredGuests, node, context) });
 }
 
 /** A node can wait a week between its upgrade and its reboot. It does not get the updates that have appeared meanwhile. */
@@ -118,12 +121,14 @@ async function waitBeforePreparingReboot(node: string, context: RunContext): Pro
   }
 }
 
-/**
- * Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again.
- *
- * @returns The IDs of the replication jobs that failed while the node was down.
- */
-export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<readonly string[]> {
+export interface FinalWaveResult {
+  /** The IDs of the replication jobs that failed while the node was down. */
+  readonly failedReplicationJobs: readonly string[];
+  readonly unrecoveredGuests: readonly UnrecoveredGuest[];
+}
+
+/** Executes the last steps of a node's turn, and waits until the guests that were restarted for it respond again. */
+export async function executeFinalWave(node: string, after: PlannedStepGroup, context: RunContext): Promise<FinalWaveResult> {
   let failedJobs: readonly FailedReplicationJob[] = [];
   const wasDown = after.steps.some(({ kind }) => kind === 'reboot') || context.state().manualNode === node;
   for (const steps of groupConcurrentSteps(after.steps)) {
@@ -134,10 +139,9 @@ export async function executeFinalWave(node: string, after: PlannedStepGroup, co
     if (wasDown && steps.some(({ kind }) => kind === 'rejoin')) failedJobs = await listJobsFailedByReboot(node, context);
   }
   await restoreAutostart(node, context);
-  if (wasDown) await mountMissedShares(node, context);
-  await waitForRestartedGuestsOrPause(node, context);
+  const unrecoveredGuests = await waitForGuestsOfNode(node, context);
   await restartFailedJobs(failedJobs, context);
-  return failedJobs.map(({ job }) => job);
+  return { failedReplicationJobs: failedJobs.map(({ job }) => job), unrecoveredGuests };
 }
 
 /**

@@ -18,7 +18,7 @@ import { assertOsdsSafeToStop } from '../steps/ceph/ceph-noout.ts';
 import { admitNodePlan } from './admit-turn.ts';
 import { buildManualNodePlan } from '../plan/plan.ts';
 import { drainAgainBeforeHandover, restoreHaMaintenanceForDrain } from './drain-again.ts';
-import { executeFinalWave } from './finish-turn.ts';
+import { executeFinalWave, type FinalWaveResult } from './finish-turn.ts';
 import { recordWave, waitForChecksAndAlerts } from './plan-turn.ts';
 import { recordTurnBaselines } from './turn-baselines.ts';
 import { waitUntilReadyToUndrain } from './undrain-readiness.ts';
@@ -36,8 +36,9 @@ import { buildWaveName, findWave } from '../../../engine/journal/turn-waves.ts';
 export async function maintainNodeManually(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   if (context.state().nodesDone.some((done) => done.node === node)) return;
   if (context.state().drainedAtMs === undefined) await drainNode(node, context, afterPause);
-  await undrainNode(node, context);
-  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [] });
+  const { unrecoveredGuests } = await undrainNode(node, context);
+  const damage = unrecoveredGuests.length === 0 ? {} : { unrecoveredGuests };
+  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [], ...damage });
 }
 
 async function drainNode(node: string, context: RunContext, afterPause: boolean): Promise<void> {
@@ -67,7 +68,7 @@ async function planDrainWave(node: string, context: RunContext): Promise<Planned
   return recordWave({ wave: buildWaveName('before', node), steps, before: buildNodeHealthBaseline(node, cluster) }, context);
 }
 
-async function undrainNode(node: string, context: RunContext): Promise<void> {
+async function undrainNode(node: string, context: RunContext): Promise<FinalWaveResult> {
   const drain = findWave(context.state(), 'before', node);
   assert(drain?.before !== undefined, `the journal has no baseline of the drained node ${node}`);
   let after = findWave(context.state(), 'after', node);
@@ -84,5 +85,5 @@ async function undrainNode(node: string, context: RunContext): Promise<void> {
       context,
     );
   }
-  await executeFinalWave(node, after, context);
+  return executeFinalWave(node, after, context);
 }

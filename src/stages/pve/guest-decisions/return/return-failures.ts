@@ -158,8 +158,8 @@ export function describeBlockingFailures(node: string, failures: readonly Return
 }
 
 /**
- * Returns the pause at the end of a node's own return, if its guests cast doubt on the node. Two failures always do. A single one does if
- * another node would get the same packages, and the guest did not start or no other guest shows that the node works.
+ * Returns the pause at the end of a node's own return, if its guests cast doubt on the node. Two failures do, unless a pause would protect nothing. A single
+ * one does if another node would get the same packages, and the guest did not start or no other guest shows that the node works.
  */
 export function findReturnFailure(step: MoveGuestsBackStep, situation: Situation): PauseError | undefined {
   const { id, node } = step;
@@ -170,12 +170,19 @@ export function findReturnFailure(step: MoveGuestsBackStep, situation: Situation
   const [first] = failures;
   if (first === undefined) return undefined;
   const nextNode = describeNextNode(step, situation);
+  if (nextNode === undefined && areOnlyStartsLeft(node, failures, situation.run)) return undefined;
   if (failures.length >= failuresOfBrokenNode) return createPause(node, failures, nextNode, situation);
   // The checks before the next node report a node that has gone down.
   if (nextNode === undefined || !getNodeOrThrow(situation.observed.cluster().cluster, node).online) return undefined;
   // `findStartFailureOnPatchedNode` reports a single start of the run's own, because that guest may be down.
   const isSuspicious = first.operation === 'start' ? first.by === 'ha' : !runsAnyGuest(node, situation);
   return isSuspicious ? createPause(node, failures, nextNode, situation) : undefined;
+}
+
+/** Guests that are at home and merely do not start are reported when the run ends. One that is away needs the pause to get back. */
+function areOnlyStartsLeft(node: string, failures: readonly ReturnFailure[], { temporaryChanges }: RunState): boolean {
+  const isAway = temporaryChanges.some((change) => (change.kind === 'guest-moved' || change.kind === 'ha-moved') && change.home === node);
+  return !isAway && failures.every(({ operation, by }) => operation === 'start' && by === 'ours');
 }
 
 /** The journal is asked too, because the listed status of a guest that has just arrived may be ten seconds old. */
@@ -218,7 +225,7 @@ function formatTitles(guests: readonly { readonly title: string }[]): string {
   return guests.map(({ title }) => title).join(', ');
 }
 
-export function findNextNode(step: MoveGuestsBackStep, { plan, nodesDone }: RunState): string | undefined {
+export function findNextNode(step: Pick<MoveGuestsBackStep, 'node'>, { plan, nodesDone }: RunState): string | undefined {
   return plan?.nodePlans.find(({ node }) => node !== step.node && !nodesDone.some((done) => done.node === node))?.node;
 }
 

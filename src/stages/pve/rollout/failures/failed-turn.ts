@@ -7,7 +7,7 @@ import { addRepairProgress } from '../rollback-turn.ts';
 import { planRevertStepsForNode } from './revert-steps.ts';
 import { toPauseReason, type PauseError } from '../../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../../engine/steps/revert-changes.ts';
-import { waitForRestartedGuestsOrPause } from '../../../../engine/health/recovery-gate.ts';
+import { waitForGuestsOfNode } from '../guests/unrecovered-guests.ts';
 import { readTimeline } from '../../../../engine/journal/timeline.ts';
 import { isAnyConsumerHeld } from '../../guest-decisions/open-shutdown.ts';
 import { blameStoppedStorageProviders, blameUpdates } from '../../steps/return/guest-failure-causes.ts';
@@ -66,8 +66,17 @@ async function abandonNode(error: PauseError, node: string, context: RunContext)
   const { advice } = toPauseReason(error.draft, rich`${cmd`proxroll run${scope}`} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, headline: `giving up on ${node} for this run: ${headline} (${evidence})`, advice });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().temporaryChanges), context);
-  await waitForRestartedGuestsOrPause(node, context);
-  await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${headline}`], givenUp: true });
+  const unrecoveredGuests = await waitForGuestsOfNode(node, context);
+  const damage = unrecoveredGuests.length === 0 ? {} : { unrecoveredGuests };
+  await context.record({
+    type: 'node.done',
+    node,
+    packages: 0,
+    rebooted: false,
+    left: [`given up: ${headline}`],
+    givenUp: true,
+    ...damage,
+  });
 }
 
 /** Records what a pause says about the updates that the run has installed, and adds the suspects and the way back to it. */

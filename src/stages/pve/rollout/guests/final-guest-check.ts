@@ -182,7 +182,8 @@ function getVmTitle(vmid: number, guests: readonly GuestFacts[]): string {
   return formatGuestTitle(guests.find((guest) => guest.vmid === vmid) ?? { kind: 'qemu', vmid, name: '' });
 }
 
-type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'temporaryChanges' | 'rollback' | 'returned'>;
+type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'temporaryChanges' | 'rollback' | 'returned'> &
+  Partial<Pick<RunState, 'nodesDone'>>;
 
 /**
  * Lists the guests that are on the wrong node, stopped or deleted, each with the most likely reason.
@@ -218,7 +219,7 @@ export function listMisplacedOrStoppedGuests(
  * plan was made and then had to be migrated.
  */
 function getPlannedLocations(
-  { plan, guests: moves, rollback }: Pick<GuestHistory, 'plan' | 'guests' | 'rollback'>,
+  { plan, guests: moves, rollback, nodesDone = [] }: GuestHistory,
   returnGuests: boolean,
 ): ReadonlyMap<number, { readonly title: string; readonly planned?: string }> {
   const places = new Map<number, { readonly title: string; readonly planned?: string }>();
@@ -235,6 +236,8 @@ function getPlannedLocations(
   if (!returnGuests && isPlanned)
     for (const { vmid, title, to } of nodePlans.flatMap(({ out = [], back = [] }: NodePlan) => [...out, ...back]))
       places.set(vmid, { title, planned: to });
+  for (const { vmid, title } of nodesDone.flatMap(({ unrecoveredGuests = [] }) => unrecoveredGuests))
+    if (!places.has(vmid)) places.set(vmid, { title });
   return places;
 }
 

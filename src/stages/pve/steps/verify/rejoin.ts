@@ -39,6 +39,7 @@ import {
 import { judgeRecoveryProblems, type RecoveryProblem } from '../../../../gates/admission/acceptable-findings.ts';
 import { listAcceptedIds, type AcceptableFinding } from '../../../../model/run/acceptance.ts';
 import { protectReturningGuests } from '../../../../gates/drain/undrain.ts';
+import { findNextNode } from '../../guest-decisions/return/return-failures.ts';
 import { listReturningGuests } from '../return/returning-guests.ts';
 import { checkWebInterface, readStoragesAfterUpgrade } from './upgrade-damage.ts';
 import { explainStorageOutage, type StorageOutage } from '../../preflight-checks/nodes/storage-outage.ts';
@@ -105,7 +106,7 @@ async function checkNodeRecovered(step: WaitForNodeRecoveryStep, context: RunCon
   );
   const problems = open.map(({ headline }) => headline);
   if (problems.length > 0) {
-    if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
+    if (problems.length === clusterView.down.length) await reportStoppedOnbootGuests(step, clusterView.down, context);
     const { guests } = context.getClusterState();
     const healing = worse.filter(({ isHealing }) => isHealing === true);
     const isOnlyHealing = problems.length === healing.length + (ceph.isRecovering ? 1 : 0);
@@ -343,13 +344,23 @@ async function checkClusterView({ id, node, before }: WaitForNodeRecoveryStep, c
 const manualRestartGraceMs = 2 * 60_000;
 
 /**
- * Pauses the run because `onboot` guests are still stopped. The node has finished its autostart, so they will not start by themselves.
+ * Ends the wait for `onboot` guests that are still stopped. The node has finished its autostart, so they will not start by themselves.
  *
- * @throws PauseError
+ * @throws PauseError if another node's turn remains.
  */
-function assertOnbootGuestsRunning(step: WaitForNodeRecoveryStep, down: ClusterCheckResult['down'], context: RunContext): void {
+async function reportStoppedOnbootGuests(
+  step: WaitForNodeRecoveryStep,
+  down: ClusterCheckResult['down'],
+  context: RunContext,
+): Promise<void> {
   const { node } = step;
   if (getStepElapsedMs(step, context) < manualRestartGraceMs) return;
+  if (findNextNode(step, context.state()) === undefined) {
+    const [headline, advice] = [`it has stopped during the turn of ${node}`, `check the task log of ${node}, and start it`];
+    for (const { vmid, title } of down)
+      await context.record({ type: 'warned', subject: title, headline, advice, stoppedVmid: vmid, isLost: true });
+    return;
+  }
   const titles = down.map(({ title }) => title).join(', ');
   const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
   const [state, evidence] = mayHaveRebooted(step, context)

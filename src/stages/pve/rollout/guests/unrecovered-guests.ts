@@ -1,0 +1,70 @@
+/**
+ * Checks the guests at the end of a node's turn. A pause protects the nodes whose turn is still to come. After the last node, the run goes
+ * on instead, and its final check leaves a problem for each guest that is still damaged.
+ */
+import type { RunContext } from '../../../../engine/context/run-context.ts';
+import { listUnrecoveredGuests, waitForRestartedGuestsOrPause } from '../../../../engine/health/recovery-gate.ts';
+import { listMovesOfGuest, type RunState } from '../../../../engine/journal/run-state.ts';
+import type { UnrecoveredGuest } from '../../../../model/health/health.ts';
+import { listKernelRecords } from '../../../../model/kernels/update-trials.ts';
+import { omitUndefined } from '../../../../model/omit-undefined.ts';
+import { PauseError } from '../../../../model/run/pause.ts';
+import { formatRollbackCommand } from '../../../../model/run/rollback.ts';
+import { listGuestsAwaitingStart } from '../../../../model/run/temporary-change.ts';
+import { formatShortList } from '../../../../model/text/format.ts';
+import { rich } from '../../../../model/text/rich-text.ts';
+import { readUpdateTrials } from '../../discovery/kernels/update-trials.ts';
+import { findNextNode } from '../../guest-decisions/return/return-failures.ts';
+import { blameStoppedStorageProviders, blameUpdates } from '../../steps/return/guest-failure-causes.ts';
+
+/**
+ * Waits until the guests that were restarted for the node work as before.
+ *
+ * @returns The guests that do not, if no other node's turn remains.
+ * @throws PauseError if they do not, and another node's turn remains.
+ */
+export async function waitForGuestsOfNode(node: string, context: RunContext): Promise<readonly UnrecoveredGuest[]> {
+  if (findNextNode({ node }, context.state()) !== undefined) {
+    await waitForRestartedGuestsOrPause(node, context);
+    return [];
+  }
+  const stopped = listGuestsLeftDown(node, context.state());
+  const vmids = stopped.map(({ vmid }) => vmid);
+  return [...stopped, ...(await listUnrecoveredGuests(node, context, vmids))];
+}
+
+function listGuestsLeftDown(node: string, run: RunState): readonly UnrecoveredGuest[] {
+  const failedToStart = listGuestsAwaitingStart(run.temporaryChanges).filter(({ vmid }) => {
+    const last = listMovesOfGuest(run, vmid).at(-1);
+    return last?.how === 'start' && last.to === node && last.targetError !== undefined;
+  });
+  const lost = run.warnings.flatMap(({ subject: title, stoppedVmid: vmid, isLost }) => (isLost && vmid ? { vmid, title } : []));
+  return [...failedToStart, ...lost].map(({ vmid, title }) => ({ vmid, title }));
+}
+
+/**
+ * Holds the damage against the node's new kernel and guest packages, as a pause would, so that no later run gives them to another node.
+ *
+ * @returns The guests, with the node's way back if its kernel is suspect.
+ */
+export async function blameUpdatesForGuests(
+  guests: readonly UnrecoveredGuest[],
+  node: string,
+  context: RunContext,
+): Promise<readonly UnrecoveredGuest[]> {
+  const damage = new PauseError('guest.unresponsive', {
+    headline: `${formatShortList(guests.map(({ title }) => title))} did not recover when ${node} was patched`,
+    evidence: '',
+    advice: '',
+    guestsDown: guests.map(({ vmid }) => vmid),
+  });
+  if ((await blameStoppedStorageProviders(damage, node, context)) !== undefined) return guests;
+  await blameUpdates(damage, node, context);
+  const suspect = listKernelRecords({ updateTrials: await readUpdateTrials(context.runtime.ports.store) }).find(
+    (record) => record.node === node && record.run === context.state().run && record.failure?.guests !== undefined,
+  );
+  const advice =
+    suspect &&
+    rich`if the new kernel ${suspect.kernel} is the cause, take ${node} back to its previous one: ${formatRollbackCommand({ node })}`;
+  return guests.map((guest) => ({ ...guest, ...omitUndefined({ advice }) }));
+}
