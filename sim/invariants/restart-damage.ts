@@ -1,4 +1,8 @@
-/** Checks that a run which has damaged a guest by restarting it does not end as a plain success, and names that guest. */
+/**
+ * Checks that a run which has damaged a guest by restarting it does not end as a plain success, and names that guest. It pauses for
+ * that only while another node's turn remains.
+ */
+import type { RunEvent } from '../../src/model/run/event.ts';
 import { damageByKind } from '../faults/restart-damage.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import { isListedForPatching } from './configuration.ts';
@@ -11,6 +15,8 @@ const detectionDelayMs = 60_000;
 export function checkRestartDamageReported(history: RunHistory): string | undefined {
   const { world, journal } = history;
   const run = splitIntoRuns(journal).at(-1) ?? [];
+  const misplaced = findMisplacedPause(run.map(({ event }) => event));
+  if (misplaced !== undefined) return misplaced;
   const end = run.find(({ event }) => event.type === 'run.finished');
   if (end?.event.type !== 'run.finished') return undefined;
   const failed = run.flatMap(({ event }) => (event.type === 'node.done' && event.failed === true ? [event.node] : []));
@@ -26,6 +32,22 @@ export function checkRestartDamageReported(history: RunHistory): string | undefi
     const isVisible = kind === 'storages' || (isListed && !wasStillBooting(guest, stopIndex, history));
     if (isCausedByRun && isVisible && end.atMs - atMs > (isDelayed ? detectionDelayMs : 0) && damageByKind[kind].isPresent(guest, world))
       return `${title} ${damageByKind[kind].description} since the run restarted it, but the run does not report it as failed or unhealthy`;
+  }
+  return undefined;
+}
+
+function findMisplacedPause(events: readonly RunEvent[]): string | undefined {
+  let planned: readonly string[] = [];
+  const ended = new Set<string | undefined>();
+  for (const event of events) {
+    if (event.type === 'plan.made') planned = event.plan.nodePlans.map(({ node }) => node);
+    if (event.type === 'node.done') ended.add(event.node);
+    if (event.type === 'step.done') ended.add(/^pve\/([^/]+)\/return$/.exec(event.step)?.[1]);
+    const remaining = planned.filter((node) => !ended.has(node));
+    if (event.type === 'node.done' && event.unrecoveredGuests !== undefined && remaining.length > 0)
+      return `the run went on to ${remaining.join(', ')} although a guest had not recovered on ${event.node}`;
+    if (event.type === 'run.paused' && event.code === 'guest.unresponsive' && remaining.length === 0)
+      return 'the run paused for a guest although no turn of a node remained';
   }
   return undefined;
 }

@@ -3,7 +3,6 @@ import { listDownNodesAndGuests } from '../../gates/machine-health/recovery.ts';
 import type { PostRunGuestCheck } from '../../model/guests/final-guest-state.ts';
 import { toHealthProblem, type HealthProblem } from '../../model/health/health.ts';
 import type { Cause } from '../../model/run/cause.ts';
-import { rich } from '../../model/text/rich-text.ts';
 import { listVmidsAwaitingStart } from '../../model/run/temporary-change.ts';
 import type { RunContext } from '../context/run-context.ts';
 import {
@@ -57,7 +56,7 @@ function addCauseInNodeTurn(problem: HealthProblem, context: RunContext): Health
     code: 'guest.unresponsive',
     headline: `it did not recover when ${node} was patched`,
     evidence: String(problem.problem),
-    advice: rich`repair it, and the next refresh ends this problem${guest.advice === undefined ? '' : rich`; or ${guest.advice}`}`,
+    advice: guest.advice ?? 'repair it, and the next refresh ends this problem',
   };
   return toHealthProblem(problem.subject, cause);
 }

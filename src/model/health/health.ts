@@ -91,7 +91,7 @@ export interface MachineBaseline extends HealthSubject, HealthBaseline {}
 export interface UnrecoveredGuest {
   readonly vmid: number;
   readonly title: string;
-  /** The node's way back, if its new kernel is suspect. */
+  /** It is set if a cause is suspected, such as the node's new kernel. */
   readonly advice?: RichText;
 }
 

@@ -45,7 +45,7 @@ function listGuestsLeftDown(node: string, run: RunState): readonly UnrecoveredGu
 /**
  * Holds the damage against the node's new kernel and guest packages, as a pause would, so that no later run gives them to another node.
  *
- * @returns The guests, with the node's way back if its kernel is suspect.
+ * @returns The guests, with advice if a cause is suspected.
  */
 export async function blameUpdatesForGuests(
   guests: readonly UnrecoveredGuest[],
@@ -55,16 +55,17 @@ export async function blameUpdatesForGuests(
   const damage = new PauseError('guest.unresponsive', {
     headline: `${formatShortList(guests.map(({ title }) => title))} did not recover when ${node} was patched`,
     evidence: '',
-    advice: '',
+    advice: 'then check that it works',
     guestsDown: guests.map(({ vmid }) => vmid),
   });
-  if ((await blameStoppedStorageProviders(damage, node, context)) !== undefined) return guests;
+  const outage = await blameStoppedStorageProviders(damage, node, context);
+  if (outage !== undefined) return guests.map((guest) => ({ ...guest, advice: outage.reason.advice }));
   await blameUpdates(damage, node, context);
   const suspect = listKernelRecords({ updateTrials: await readUpdateTrials(context.runtime.ports.store) }).find(
     (record) => record.node === node && record.run === context.state().run && record.failure?.guests !== undefined,
   );
   const advice =
     suspect &&
-    rich`if the new kernel ${suspect.kernel} is the cause, take ${node} back to its previous one: ${formatRollbackCommand({ node })}`;
+    rich`repair it, or if the new kernel ${suspect.kernel} is the cause, take ${node} back to its previous one: ${formatRollbackCommand({ node })}`;
   return guests.map((guest) => ({ ...guest, ...omitUndefined({ advice }) }));
 }
