@@ -1,4 +1,5 @@
 /** Builds the JSON Schema of each command's `--json` output from the descriptions in `src/cli/json/`. */
+import { dismissalOutput } from '../src/cli/json/open-problem.ts';
 import { z } from 'zod';
 import {
   addedRejectionOutput,
@@ -62,6 +63,7 @@ const commandOutputs = {
   'history verify': [journalCheckOutput],
   drain: startedRun,
   undrain: [...watchedRun, notStartedOutput, releasedDrainOutput],
+  dismiss: [dismissalOutput],
   hold: [holdOutput],
   unhold: [holdOutput],
   reject: [rejectionListOutput, addedRejectionOutput, liftedRejectionsOutput],

@@ -43,6 +43,8 @@ import type { Rejection } from '../model/rejected-versions/rejection.ts';
 import type { PackageVersionsByMachine } from '../model/rejected-versions/rejection-request.ts';
 import type { RollbackRequest } from '../model/run/rollback.ts';
 import type { CompletedListRefresh } from '../model/run/list-refresh.ts';
+import type { DismissalNote, DismissalRecord } from '../model/records/dismissal.ts';
+import type { DismissalResult } from '../report/status/dismissal-text.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import type { ConfigFileText, ConfigSuggestion } from './config-suggest/suggest-config.ts';
@@ -369,6 +371,10 @@ export interface CliActions {
   watchExposure(): Promise<void>;
   /** Deletes the timed snapshots and backups that are due, unless a run is in progress. */
   expireCopies(): Promise<void>;
+  /** @throws CommandRefusedError unless each name means one machine. */
+  dismiss(names: readonly string[], request: Pick<DismissalNote, 'reason' | 'untilMs'>): Promise<readonly DismissalResult[]>;
+  undoDismissal(names: readonly string[]): Promise<readonly DismissalResult[]>;
+  readDismissalRecords(): Promise<readonly DismissalRecord[]>;
   /** Accepts a machine as it is. Returns false if its record cannot be changed now. */
   acceptMachine(title: string): Promise<boolean>;
   /** Updates the inventory and the metrics file after a pause or a cancellation, without refreshing the package lists. */

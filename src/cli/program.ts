@@ -35,6 +35,7 @@ import { formatUnknownCommand } from './errors/unknown-command.ts';
 import { addUpdatesCommand } from './commands/updates.ts';
 import { addExplainSkipsCliCommand } from './commands/why-not.ts';
 import { addDrainCommands } from './commands/drain.ts';
+import { addDismissCommand } from './commands/dismiss.ts';
 import { addRejectCommand } from './commands/reject.ts';
 import { addRollbackCommand } from './commands/rollback.ts';
 import { buildFinalDocument, describeError, describeUsageError, type JsonError } from './json/error.ts';
@@ -111,6 +112,7 @@ export function buildCliProgram(session: CliSession): Command {
     addPauseAndStopCommands,
     addCancelCommands,
     addHoldCommands,
+    addDismissCommand,
     addRejectCommand,
     addDrainCommands,
     addRollbackCommand,
@@ -147,7 +149,7 @@ function addHelpHints(command: Command, name: string, session: CliSession): void
 /** The main help lists the commands by task, with the everyday ones first. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
   ['Patch nodes and guests', ['updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
-  ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold']],
+  ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold', 'dismiss']],
   ['When an update is bad', ['rollback', 'reject']],
   ['Before a run', ['check', 'why-not', 'explain', 'approve']],
   ['During and after a run', ['web', 'changes', 'report', 'bundle']],

@@ -48,7 +48,7 @@ export const requiredArguments: Readonly<Record<string, string>> = {
   'proxmox-boot-tool': 'clean|refresh|status|(?:format|init|kernel) _',
   proxroll: `(?:-c _ )?(?:${[
     'approve|bundle|cancel|changes|check|demo|devices|explain|guests|help|history|key|loans|metrics|pause|plan|rehearse|report|resume|run|status',
-    'reject|updates|why-not|(?:page|web) (?:on|off)|service (?:install|uninstall)|(?:config|drain|hold|notify|rollback|trust|undrain|unhold) _',
+    'reject|updates|why-not|(?:page|web) (?:on|off)|service (?:install|uninstall)|(?:config|dismiss|drain|hold|notify|rollback|trust|undrain|unhold) _',
   ].join('|')})`,
   'pve-network-interface-pinning': 'generate',
   pve8to9: '-_',

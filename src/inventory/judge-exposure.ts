@@ -7,6 +7,7 @@ import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import { getLocalShell, readTimerState, type ScheduleEnvironment } from '../engine/schedules/timer-state.ts';
 import { readClusterHoldFile } from '../engine/turn-permission/cluster-hold.ts';
 import { parseHoldPeriods } from '../model/holds-and-freezes/holds-and-freezes.ts';
+import { listCauseDetails } from '../model/inventory/dismissals.ts';
 import { listExposures } from '../model/inventory/exposure.ts';
 import { explainExposure, explainMissingRefresh } from '../model/inventory/exposure-advice.ts';
 import { graceWithoutRunMs, judgeExposures, type MachineSchedule } from '../model/inventory/exposure-rule.ts';
@@ -17,6 +18,7 @@ import { findNextStartMs } from '../model/schedules/schedule-times.ts';
 import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
+import { deleteEndedDismissals } from './update-dismissals.ts';
 import { findAwaitedMachine, readReservationFinder } from './waiting-machines.ts';
 
 const maxRememberedApprovals = 10;
@@ -45,6 +47,8 @@ export async function updateExposureVerdicts(
   const judged = rows.length === 0 ? emptyFile : await judgeRows(rows, environment, { ...before, refreshFailure }, refresh !== undefined);
   const after = { ...(inventory.known ? judged : judgeMissingInventory({ ...before, refreshFailure }, nowMs)), refreshFailure };
   if (JSON.stringify(after) !== JSON.stringify(before)) await ignoreDiskFullError(store.write(exposurePath, `${JSON.stringify(after)}\n`));
+  const isRefreshed = refresh !== undefined && failure === undefined && inventory.known;
+  await deleteEndedDismissals(environment.ports, isRefreshed ? inventory.value.rows : undefined);
   return after.verdicts;
 }
 
@@ -119,6 +123,7 @@ async function judgeRows(
       vmid: row.vmid,
       level,
       cause,
+      causeDetails: listCauseDetails(judgement),
       sinceMs: exposure.sinceMs,
       mayBeOrdinary: 'packages' in exposure ? exposure.mayBeOrdinary : undefined,
       runAtMs: hasOtherTimes ? undefined : run?.atMs,

@@ -41,7 +41,9 @@ import { isChangeInPlace } from '../model/run/temporary-change.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
 import { listOpenProblems, type MachineProblem } from '../model/records/open-problems.ts';
 import { parseGuestTitle } from '../model/guests/guest-title.ts';
-import { addOverdueProblems, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
+import { applyDismissals, listShownProblems } from '../model/inventory/dismissals.ts';
+import type { ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
+import type { Dismissal } from '../model/records/dismissal.ts';
 
 /** Records the time at which each node first needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToMetricsHistory(
@@ -113,6 +115,7 @@ export function buildMetrics(
     records,
     verdicts = [],
     receiverProblems = [],
+    dismissals = [],
     removed = [],
     lastRun,
     isExecuting: isRunActive,
@@ -125,6 +128,7 @@ export function buildMetrics(
     readonly machines?: readonly MachinePatchStatus[];
     readonly records?: readonly MachineRecord[];
     readonly verdicts?: readonly ExposureVerdict[];
+    readonly dismissals?: readonly Dismissal[];
     readonly receiverProblems?: readonly MachineProblem[];
     readonly removed?: readonly string[];
     readonly lastRun?: RunState;
@@ -148,7 +152,7 @@ export function buildMetrics(
   // A removed machine loses all its series at once, although only the daily refresh ends its problems. Damage is reviewed every time.
   const problems =
     records &&
-    [...addOverdueProblems(listOpenProblems(records), verdicts), ...receiverProblems].filter(
+    listShownProblems(applyDismissals({ problems: [...listOpenProblems(records), ...receiverProblems], verdicts }, dismissals)).filter(
       ({ machine, kind, isUnwatched }) => isUnwatched !== true && (kind === 'damage' || kind === 'copy' || !removed.includes(machine)),
     );
   return {

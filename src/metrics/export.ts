@@ -52,6 +52,7 @@ import { hasNamedSchedules } from '../config/schedules.ts';
 import { readScheduleStatuses } from '../engine/schedules/schedule-statuses.ts';
 import { deferInventoryRefresh, isInventoryDeferred, listAffectedMachines } from '../inventory/deferred-refresh.ts';
 import { reviewOpenProblems } from '../inventory/problems/review-problems.ts';
+import { readDismissals } from '../engine/inventory/dismissal-file.ts';
 import { readReceiverProblems } from '../engine/records/receiver-file.ts';
 import { readMachineRecords } from '../engine/records/record-store.ts';
 import { applyRunToRecords } from '../engine/records/apply-run.ts';
@@ -118,6 +119,7 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
           machines,
           records,
           verdicts: await readExposureVerdicts(store),
+          dismissals: await readDismissals(store),
           receiverProblems: await readReceiverProblems(store),
           removed,
           isExecuting: failedRun === undefined || failedRun !== lastRun?.run,
@@ -257,9 +259,9 @@ export async function collectCurrentMetrics(runtime: Runtime, serviceActivity: Q
   const common = { version: runtime.version, web: runtime.config.web_address, machines, cluster: clusterState, isExecuting: isRunActive };
   const records = addEndedTurns(await readMachineRecords(store), lastRun);
   const removed = listRemovedMachines(records, runtime, clusterState);
-  const receiverProblems = await readReceiverProblems(store);
+  const stored = { receiverProblems: await readReceiverProblems(store), dismissals: await readDismissals(store) };
   const metrics = {
-    ...buildMetrics(history, { ...common, records, verdicts, receiverProblems, removed, ...omitUndefined({ lastRun, nextRun: forecast }) }),
+    ...buildMetrics(history, { ...common, records, verdicts, ...stored, removed, ...omitUndefined({ lastRun, nextRun: forecast }) }),
     ...omitUndefined({
       ...(await readScheduleMetrics(runtime, isRunActive, lastRun)),
       areNodesScheduled: areAllNodesScheduled(runtime.config, clusterState),

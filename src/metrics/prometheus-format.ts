@@ -183,10 +183,18 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
   perMachine('failed', 'Whether the last attempt to patch the machine failed, until that problem has ended.', (item) =>
     toFlag(hasMachineFailed(item, metrics)),
   );
+  const { problems = [] } = metrics;
   gauge(
     'problem_since_timestamp_seconds',
     'When an open problem of a machine or a notification receiver began. There is no series once it has ended.',
-    (metrics.problems ?? []).map(({ machine, kind, sinceMs }) => [toSeconds(sinceMs), { machine, kind }] as const),
+    problems
+      .filter(({ facts }) => facts?.isChoice !== true)
+      .map(({ machine, kind, sinceMs }) => [toSeconds(sinceMs), { machine, kind }] as const),
+  );
+  gauge(
+    'dismissed_timestamp_seconds',
+    'When a person stopped the reminders of a problem. The other metrics are not affected.',
+    listDismissalSamples(problems),
   );
   perMachine(
     'update_command_pending_since_timestamp_seconds',
@@ -289,6 +297,16 @@ function toSeconds(ms: number | undefined): number | undefined {
 
 function findOldest(times: readonly number[] = []): number | undefined {
   return times.length === 0 ? undefined : Math.min(...times);
+}
+
+/** Several choices of one machine may have the same labels. */
+function listDismissalSamples(problems: NonNullable<ClusterMetrics['problems']>) {
+  const samples = problems.flatMap(({ machine, kind, dismissal }) =>
+    dismissal === undefined
+      ? []
+      : [[toSeconds(dismissal.atMs), { machine, kind, by: dismissal.by ?? '', reason: dismissal.reason ?? '' }] as const],
+  );
+  return [...new Map(samples.map((sample) => [JSON.stringify(sample[1]), sample])).values()];
 }
 
 function hasMachineFailed({ machine, failed }: MachineMetrics, { problems }: ClusterMetrics): boolean | undefined {

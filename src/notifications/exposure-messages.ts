@@ -8,6 +8,7 @@ import { formatDays, formatList } from '../model/text/format.ts';
 import { joinText } from '../model/text/rich-text.ts';
 import { getShortName } from '../report/status/problem-text.ts';
 import { capitalizeSentence } from '../report/terminal/text-layout.ts';
+import { addDismissAdvice } from './dismiss-advice.ts';
 import type { ExposureGroup, ExposureNews } from './exposure-news.ts';
 import { addNotificationFact } from './message-facts.ts';
 import { groupBy } from './plain/sentences.ts';
@@ -81,13 +82,10 @@ function describeGroup(origin: Origin, { verdicts, isReminder }: ExposureGroup):
       ...(isReminder || first?.level === 'overdue' ? describeAge(first?.cause, age) : []),
     ],
     advice: toSentences(first?.steps ?? []),
-    members: [
-      ...(isAlike ? [] : verdicts.slice(1).map((verdict) => ({ headline: describe(verdict), advice: toSentences(verdict.steps) }))),
-      ...adviseSilence(first?.cause).map((headline) => ({ headline })),
-    ],
+    members: isAlike ? [] : verdicts.slice(1).map((verdict) => ({ headline: describe(verdict), advice: toSentences(verdict.steps) })),
   };
   const facts = verdicts.map(({ machine, summary }) => ({ name: machine, value: summary }));
-  return { ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' };
+  return addDismissAdvice({ ...buildMessage(origin, paragraph, facts), severity: 'warning', code: 'exposure' }, titles);
 }
 
 function describeCondition(verdicts: readonly ExposureVerdict[], still: string): readonly [string, string] {
@@ -102,12 +100,6 @@ function describeCondition(verdicts: readonly ExposureVerdict[], still: string):
 function describeAge(cause: ExposureCause | undefined, age: string): readonly string[] {
   if (cause === 'out-of-support') return [];
   return [cause === 'unreadable' || cause === 'no-refresh' ? `This has lasted ${age}.` : `The oldest fix has waited ${age}.`];
-}
-
-function adviseSilence(cause: ExposureCause | undefined): readonly string[] {
-  if (cause === 'timer-off') return ['If you patch by hand, "proxroll hold --cluster --until DATE" stops these reminders'];
-  if (cause === 'cluster-hold' || cause === 'machine-hold') return ['To keep the hold without reminders, set it again with "--until DATE"'];
-  return cause === 'out-of-support' ? ['To keep such a machine without reminders, exclude it from patching'] : [];
 }
 
 function toSentences(steps: readonly AdviceStep[]): readonly AdviceStep[] {

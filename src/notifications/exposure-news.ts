@@ -60,7 +60,7 @@ export function compareExposures(
 ): ExposureNews {
   const known = new Map(before.map((entry) => [entry.key, entry]));
   const open = new Map<string, ReportedExposure & { readonly verdict: ExposureVerdict }>();
-  for (const verdict of verdicts.filter(({ level }) => level === 'overdue' || level === 'choice')) {
+  for (const verdict of verdicts.filter(({ level, dismissal }) => (level === 'overdue' || level === 'choice') && dismissal === undefined)) {
     const { machine, vmid } = verdict;
     const key = getKey(verdict);
     const { atMs = nowMs, state = isExplained(verdict) ? 'explained' : 'waiting' } = known.get(key) ?? {};
@@ -79,7 +79,10 @@ export function compareExposures(
   const causes = new Set(entries.flatMap((entry) => (isDue(entry, entry.verdict) ? entry.verdict.cause : [])));
   const named = entries.filter((entry) => isDue(entry, entry.verdict) || (causes.has(entry.verdict.cause) && !isExplained(entry.verdict)));
   // A fix that is only excused, for example by a new hold, or that now waits for a restart, is still missing.
-  const closed = before.filter((entry) => !open.has(entry.key) && isOverdue(entry) && entry.state === 'reported');
+  const dismissed = new Set(verdicts.flatMap((verdict) => (verdict.dismissal === undefined ? [] : getKey(verdict))));
+  const closed = before.filter(
+    (entry) => !open.has(entry.key) && !dismissed.has(entry.key) && isOverdue(entry) && entry.state === 'reported',
+  );
   // An end would also read as an all-clear while a known problem keeps a newer fix away.
   const lasts = (entry: ReportedExposure): boolean =>
     verdicts.some((one) => isSameMachine(one, entry) && (one.sinceMs <= entry.seenAtMs || isExplained(one)) && !isSeparate(one));

@@ -86,9 +86,11 @@ export function compareAlerts(
   { current, covers, reminder, defersEnds }: AlertObservation,
   nowMs: number,
 ): AlertChanges & { readonly state: AlertState } {
+  // A dismissed problem is forgotten without a word, so it is news again when its dismissal ends or no longer covers it.
+  const dismissed = new Set(current.flatMap((alert) => (alert.problem?.dismissal === undefined ? [] : getAlertId(alert))));
   const known = new Map(before.alerts.filter(({ hasEnded }) => hasEnded !== true).map((alert) => [getAlertId(alert), alert]));
-  const seen = new Map(current.map((alert) => [getAlertId(alert), alert]));
-  const unseen = before.alerts.filter((alert) => !seen.has(getAlertId(alert)));
+  const seen = new Map(current.filter((alert) => !dismissed.has(getAlertId(alert))).map((alert) => [getAlertId(alert), alert]));
+  const unseen = before.alerts.filter((alert) => !seen.has(getAlertId(alert)) && !dismissed.has(getAlertId(alert)));
   const begun = [...seen].flatMap(([id, alert]) => (known.has(id) || !isWatched(alert) || hasLegacyRemark(before, alert) ? [] : alert));
   const alerts = [
     ...unseen
@@ -107,7 +109,7 @@ export function compareAlerts(
   const isReplaced = ({ source, subject }: Alert): boolean =>
     (source === 'machine' ? begun : current).some((other) => other.source === source && other.subject === subject);
   const findRemaining = ({ subject }: Alert): Alert | undefined =>
-    lasting.find((other) => other.source === 'machine' && other.subject === subject);
+    [...lasting, ...current.filter(isWatched)].find((other) => other.source === 'machine' && other.subject === subject);
   const excluded = new Set(current.flatMap((alert) => (isWatched(alert) ? [] : alert.subject)));
   return {
     begun: begun.filter(({ isConsequence }) => isConsequence !== true),

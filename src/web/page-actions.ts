@@ -20,13 +20,14 @@ const pausedAtMs = z.coerce.number().positive();
 /** The value of a form field with which the user allows one run to work outside the maintenance windows, like `--now`. */
 const ignoreWindows = z.literal('yes').optional();
 
-/** The reason that the user gives for a start or an approval. An empty field means none. */
+/** The reason that the user gives for a start, an approval or a dismissal. An empty field means none. */
 const reason = z.string().max(maxRunReasonLength).optional();
 
 /** The named schedule whose plan the page shows. */
 const schedule = scheduleNameSchema.optional();
 
 const vmid = z.string().regex(/^[1-9]\d{2,8}$/);
+const machine = z.string().regex(/^(?:[1-9]\d{0,8}|node:[A-Za-z0-9][A-Za-z0-9-]{0,62}|machine:.{1,200})$/);
 const snapshot = z.string().regex(copyNamePattern);
 
 const actionSchema = z.discriminatedUnion('wish', [
@@ -44,8 +45,19 @@ const actionSchema = z.discriminatedUnion('wish', [
   /** Plans a run for one machine. The answer has the digest with which `start` starts it. */
   z.strictObject({
     wish: z.literal('plan-machine'),
-    target: z.string().regex(/^(?:[1-9]\d{0,8}|node:[A-Za-z0-9][A-Za-z0-9-]{0,62}|machine:.{1,200})$/),
+    target: machine,
   }),
+  /** An empty `until` means that the dismissal lasts as long as its cause. */
+  z.strictObject({
+    wish: z.literal('dismiss'),
+    target: machine,
+    reason,
+    until: z
+      .string()
+      .regex(/^(?:\d{4}-\d\d-\d\d)?$/)
+      .optional(),
+  }),
+  z.strictObject({ wish: z.literal('undo-dismissal'), target: machine }),
   /** Plans a guest's rollback. The answer has the snapshot and the digest with which `rollback` starts it. */
   z.strictObject({ wish: z.literal('plan-rollback'), target: vmid }),
   z.strictObject({ wish: z.literal('rollback'), target: vmid, snapshot, plan, reason }),

@@ -48,6 +48,7 @@ import { renderHomeSections } from './views/home.ts';
 import { renderInventoryHeading, toDisplayedInventory, type DisplayedInventory } from './views/inventory/inventory-summary.ts';
 import { getInventoryTableVersion, renderInventoryTable } from './views/inventory/inventory-table.ts';
 import { renderAccessDeniedPage, renderPageLayout } from './views/layout.ts';
+import { renderDismissButtons } from './views/inventory/dismiss-buttons.ts';
 import { renderMachineDetails } from './views/inventory/machine-details.ts';
 import { getMachineDetailsPath } from './views/inventory/machine-link.ts';
 import { findTargetPlanDigest, getMachineTarget, renderMachineRun } from './views/inventory/machine-run.ts';
@@ -163,7 +164,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
         const history = await readGuestHistory(store, machine.row.title, data.stored.cache).then(knownValue, (error: unknown) =>
           unknownValue(String(error)),
         );
-        const actions = markup`${renderMachineRun(machine.row, planned, data, viewer)}${renderGuestHistory(machine.row, history, data, viewer)}`;
+        const actions = markup`${renderDismissButtons(machine, viewer)}${renderMachineRun(machine.row, planned, data, viewer)}${renderGuestHistory(machine.row, history, data, viewer)}`;
         return buildPage(
           200,
           machine.row.title,

@@ -66,6 +66,7 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { assertNoOtherNodeIsDrained, findBlockingRun, listUnfinished } from '../unfinished-run.ts';
 import type { CliActionDependencies } from './action-dependencies.ts';
 import { createStoredRunActions } from './stored-run-actions.ts';
+import { createDismissalActions } from './dismissal-actions.ts';
 import { createHoldActions } from './hold-actions.ts';
 import { createInventoryActions } from './inventory-actions.ts';
 import { createMetricsActions } from './metrics-actions.ts';
@@ -132,6 +133,7 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
     ...createStoredRunActions(runtime),
     ...createOrphanedDrainActions(runtime, listener),
     ...createHoldActions(runtime, localShell, caller),
+    ...createDismissalActions(runtime, caller, isServiceActive),
     ...createRejectionActions(runtime, caller),
     ...createInventoryActions(runtime, listener, isServiceActive, async () => {
       if (dependencies.hasTextfileFolder === true) await metricsActions.writeMetrics();

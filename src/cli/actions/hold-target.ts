@@ -5,6 +5,7 @@ import { getGuestCommandTarget } from '../../engine/context/guest-host.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
@@ -35,9 +36,8 @@ export async function findHoldMachine(name: string, localShell: HostShell, runti
   return { shell: runtime.ports.shell, host, paths: runtime.config.hold_paths };
 }
 
-async function findGuest(name: string, runtime: Runtime): Promise<HoldMachine> {
-  const { config, ports } = runtime;
-  const cluster = await discoverCluster(runtime);
+/** @throws CommandRefusedError unless the name means one guest. */
+export function findNamedGuest(name: string, cluster: ClusterState, config: Runtime['config']): GuestFacts {
   const { guests } = cluster;
   const nodes = cluster.nodes.map((node) => node.name);
   const vmids = listVmidsOfName(name, { config, nodes, guests, stages: [] });
@@ -52,6 +52,13 @@ async function findGuest(name: string, runtime: Runtime): Promise<HoldMachine> {
       Exit.usage,
       'unknown-node',
     );
+  return guest;
+}
+
+async function findGuest(name: string, runtime: Runtime): Promise<HoldMachine> {
+  const { config, ports } = runtime;
+  const cluster = await discoverCluster(runtime);
+  const guest = findNamedGuest(name, cluster, config);
   if (valueOrDefault(guest.status, undefined)?.kind === 'stopped')
     throw new CommandRefusedError(
       `nothing was changed: ${formatGuestTitle(guest)} is not running`,

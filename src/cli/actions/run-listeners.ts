@@ -20,7 +20,7 @@ import { listMachineOutcomes } from '../../report/status/machine-rows.ts';
 import type { AlarmLog } from './notifications/alarm-log.ts';
 import { listGuestsStoppedByRun } from '../../report/status/results.ts';
 import { createNewsFilter, getBadTimeKey, listBlockerKeys } from './notifications/news-filter.ts';
-import { recheckAlert } from './notifications/recheck-reminders.ts';
+import { isQuietenedByHold, recheckAlert } from './notifications/recheck-reminders.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { startsMoreThanWeekly } from '../../model/schedules/schedule-times.ts';
@@ -108,6 +108,7 @@ export function createNotificationListener(
     runsMoreThanWeekly: (name) => startsMoreThanWeekly(getTimes(name)),
     getTimes,
     asksForNotices: (name) => scopes[name]?.announce_runs === true,
+    isQuietenedByHold: async (alert) => runtime !== undefined && isQuietenedByHold(runtime, alert),
     recheck: async (alert, keys) => runtime && recheckAlert(runtime, alert, keys),
   });
   const notifyNews = (select: () => Promise<readonly NotificationMessage[]>): void => {

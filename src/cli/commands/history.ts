@@ -145,7 +145,12 @@ async function readPeriodReport(session: CliSession, { since, until = Infinity }
   const runs = await actions.mapRuns((run): RunUpdates =>
     run.kind === 'read' ? { beganAtMs: run.state.beganAtMs, updates: listRecordedUpdates(run.state) } : { damagedRun: run.run },
   );
-  const history = { runs, deletedUntilMs: await actions.readRunsDeletedUntilMs(), inventory: await actions.readInventory() };
+  const history = {
+    runs,
+    deletedUntilMs: await actions.readRunsDeletedUntilMs(),
+    inventory: await actions.readInventory(),
+    dismissals: await actions.readDismissalRecords(),
+  };
   return buildPeriodReport(history, since, Math.max(since ?? -Infinity, Math.min(until, session.environment.clock.now())));
 }
 

@@ -15,9 +15,8 @@ import { getRunOutcome, markIfInterrupted, hasRunFailures, hasTurnFailed } from 
 import { noRunOutput, runStatusOutput } from '../json/status.ts';
 import { isServiceStarting } from '../service/service-start.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
-import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
 import { withCurrentResumeDate } from '../../engine/time-budget/time-left.ts';
-import { isWatched } from '../../model/inventory/status.ts';
 import { buildTimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { isScheduleFailing } from '../../model/schedules/failing-schedule.ts';
 import { isPlannedHold } from '../../model/holds-and-freezes/holds-and-freezes.ts';
@@ -54,7 +53,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const timer = service.known ? buildTimerOutlook(schedules ?? [], problems, clock.now()) : undefined;
       const updates = buildInventorySummaryJson(inventory, clock.now(), problems, timer);
       const isStarting = isServiceActive && (await isServiceStarting(actions, newest));
-      const watched = problems.filter(isWatched);
+      const watched = problems.filter(needsOwner);
       const isFailing =
         (nextRun?.neverFires === true && !isServiceActive) ||
         schedules?.some((schedule) => isScheduleFailing(schedule, watched, clock.now())) === true;

@@ -110,7 +110,10 @@ const exposure = object<NonNullable<MachineSummary['exposure']>>({
 });
 
 const machineSummary = object<MachineSummary>({
-  level: [oneOf(...attentionLevels), '`broken` and `attention` need a person, and `routine` is pending work that does not.'],
+  level: [
+    oneOf(...attentionLevels),
+    '`broken` and `attention` need a person. `routine` is pending work that does not, and with `dismissed`, a person has accepted what is wrong.',
+  ],
   label: [text, 'Its most serious problem or its state, in words.'],
   reason: [optional(text), 'Why it needs attention, if no open problem says so.'],
   coverage: [oneOf(...coverages), '`patched` if proxroll installs its updates, or else why it does not.'],
@@ -157,7 +160,7 @@ export const inventoryOutput = named(
   'The pending updates. An unknown value is missing, and never 0 or false.',
   object<ReturnType<typeof buildInventorySummaryJson>>({
     status: [oneOf(...updateStatuses), 'The worst status among the machines that are selected for patching.'],
-    level: [optional(oneOf('broken', 'attention', 'unknown', 'routine', 'ok')), 'How urgent the verdict is.'],
+    level: [optional(oneOf('broken', 'attention', 'unknown', 'dismissed', 'routine', 'ok')), 'How urgent the verdict is.'],
     verdict: [optional(text), 'Whether all is well with these machines, in words.'],
     why: [optional(text), 'Why there is no data, or why guests may be missing from it.', { as: 'reason' }],
     refreshedAtMs: [optional(number), 'When the machines were last checked.'],

@@ -10,6 +10,8 @@ import {
 } from '../../report/history/period-report.ts';
 import { auditFields } from './audit.ts';
 import { boolean, flag, internalField, list, named, number, object, oneOf, optional, text, texts } from './json-type.ts';
+import { dismissalNote } from './open-problem.ts';
+import type { DismissalRecord } from '../../model/records/dismissal.ts';
 import { packageChanges } from './packages.ts';
 import { coverages } from '../../model/inventory/machine-summary.ts';
 
@@ -59,6 +61,13 @@ const machine = object<MachinePeriod>({
   supportEndedOn: [optional(text), 'The date after which its present release got no more fixes.'],
 });
 
+const dismissal = object<Omit<DismissalRecord, 'vmid'>>({
+  machine: [text, "The machine's name at that time."],
+  summary: [text, 'What was wrong.'],
+  note: [dismissalNote, 'Who has dismissed it, when and why.'],
+  endedAtMs: [optional(number), 'When the dismissal ended, if that was within the period.'],
+});
+
 const gap = object<HistoryGap>({
   kind: [oneOf(...historyGapKinds), 'What is missing.'],
   untilMs: [optional(number), 'Runs may be missing until this time.'],
@@ -72,5 +81,6 @@ export const periodReportOutput = named(
     ...periodFields,
     gaps: [list(gap), 'Where the stored history is too short. See also `fixesKnown` of each machine.'],
     machines: [list(machine), 'Every known machine, also if proxroll does not patch it.'],
+    dismissals: [optional(list(dismissal)), 'The dismissals that were in force during the period, oldest first.'],
   }),
 );

@@ -11,6 +11,7 @@ const verdictSchema = z.object({
   vmid: z.number().optional(),
   level: z.enum(exposureLevels),
   cause: z.enum(exposureCauses),
+  causeDetails: z.array(z.string()).readonly().optional(),
   sinceMs: z.number(),
   mayBeOrdinary: z.literal(true).optional(),
   runAtMs: z.number().optional(),

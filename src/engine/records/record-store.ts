@@ -24,8 +24,8 @@ import { namedGuestSchema } from '../../model/records/named-guests.ts';
 import { distrustOldAdvice } from '../../compat/record-advice.ts';
 import { addCommandRanges } from '../../model/text/command-ranges.ts';
 import { distrustOldCopies } from '../../compat/copy-advice.ts';
-import { addMissingFixes } from '../../model/inventory/missing-fixes.ts';
-import { addOverdueProblems } from '../../model/inventory/exposure-verdict.ts';
+import { applyDismissals, listShownProblems, type SiteProblems } from '../../model/inventory/dismissals.ts';
+import { readDismissals } from '../inventory/dismissal-file.ts';
 import { readExposureVerdicts } from '../inventory/exposure-file.ts';
 
 /** The web UI may read this folder. */
@@ -62,9 +62,14 @@ export async function readMachineRecords(store: StateStore, cluster?: GuestList)
 
 /** Unlike the records that a run works with, this includes the ended turns of the run that is in progress. */
 export async function readOpenProblems(store: StateStore): Promise<readonly MachineProblem[]> {
-  const { machines } = await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true);
-  const verdicts = await readExposureVerdicts(store);
-  return [...addOverdueProblems(addMissingFixes(listOpenProblems(machines), verdicts), verdicts), ...(await readReceiverProblems(store))];
+  return listShownProblems(await readSiteProblems(store));
+}
+
+/** Reads the problems and exposures, each with its dismissal. Whatever reports them must read them here. */
+export async function readSiteProblems(store: StateStore, records?: readonly MachineRecord[]): Promise<SiteProblems> {
+  const machines = records ?? (await addEndedRuns(store, await readJsonFile(store, machineRecordsPath, fileSchema), true)).machines;
+  const problems = [...listOpenProblems(machines), ...(await readReceiverProblems(store))];
+  return applyDismissals({ problems, verdicts: await readExposureVerdicts(store) }, await readDismissals(store));
 }
 
 declare module '../context/per-run-state.ts' {

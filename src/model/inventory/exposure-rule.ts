@@ -119,7 +119,9 @@ function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number
   const deadlineMs =
     run === undefined ? countsFromMs + graceWithoutRunMs : Math.max(run.atMs, run.schedule.continuesAtMs ?? 0) + graceAfterRunMs;
   const cause = findCause(exposure, row, run, facts);
-  const isChoice = cause === 'setting' || cause === 'manual-restart';
+  // A schedule that covers the machine but never starts is a mistake.
+  const isLeftToOwner = cause === 'unscheduled' && !schedules.some(({ installs }) => installs);
+  const isChoice = cause === 'setting' || cause === 'manual-restart' || isLeftToOwner;
   const inTime = run === undefined || isChoice || exposure.kind === 'unreadable' ? 'row-only' : 'expected';
   return { level: nowMs < deadlineMs ? inTime : isChoice ? 'choice' : 'overdue', cause, countsFromMs, ...(run && { run }) };
 }

@@ -1,5 +1,6 @@
 /** What `exposure-rule.ts` has decided about each machine. It is stored, because the web UI can read neither the timer nor the holds. */
 import { omitUndefined } from '../omit-undefined.ts';
+import type { DismissalNote } from '../records/dismissal.ts';
 import type { ProblemKind } from '../records/machine-record.ts';
 import type { MachineProblem } from '../records/open-problems.ts';
 import { formatAdviceLine, type AdviceStep } from '../text/advice-steps.ts';
@@ -48,6 +49,10 @@ export interface ExposureVerdict {
   readonly vmid?: number | undefined;
   readonly level: ExposureLevel;
   readonly cause: ExposureCause;
+  /** What tells this cause from another of its kind, such as the names of held packages. */
+  readonly causeDetails?: readonly string[] | undefined;
+  /** It is added when the verdict is read. */
+  readonly dismissal?: DismissalNote;
   readonly sinceMs: number;
   /** True if the missing updates are not known to be security fixes. */
   readonly mayBeOrdinary?: true | undefined;
@@ -60,7 +65,7 @@ export interface ExposureVerdict {
   readonly steps: readonly AdviceStep[];
 }
 
-type MachineName = Pick<ExposureVerdict, 'machine' | 'vmid'>;
+export type MachineName = Pick<ExposureVerdict, 'machine' | 'vmid'>;
 
 export function isSameMachine(a: MachineName, b: MachineName): boolean {
   return (a.vmid ?? a.machine) === (b.vmid ?? b.machine);
@@ -93,19 +98,21 @@ export function isExplainedByOtherMachine(verdict: ExposureVerdict, problems: re
 
 /** Adds one problem for each machine with an overdue exposure that no other problem explains. */
 export function addOverdueProblems(problems: readonly MachineProblem[], verdicts: readonly ExposureVerdict[]): readonly MachineProblem[] {
-  const overdue = verdicts.filter((verdict) => verdict.level === 'overdue' && !isExplainedByProblem(verdict, problems));
+  const overdue = verdicts
+    .filter((verdict) => verdict.level === 'overdue' && !isExplainedByProblem(verdict, problems))
+    .sort((a, b) => Number(a.dismissal !== undefined) - Number(b.dismissal !== undefined));
   return [
     ...problems,
     ...overdue
       .filter((verdict) => verdict === overdue.find((first) => isSameMachine(first, verdict)))
-      .map(({ machine, vmid, summary, steps, sinceMs }): MachineProblem => {
+      .map(({ machine, vmid, summary, steps, sinceMs, dismissal }): MachineProblem => {
         return {
           machine,
           kind: 'overdue',
           summary,
           steps,
           sinceMs,
-          ...omitUndefined({ vmid, remedy: formatAdviceLine(steps) || undefined }),
+          ...omitUndefined({ vmid, dismissal, remedy: formatAdviceLine(steps) || undefined }),
         };
       }),
   ];

@@ -1,14 +1,14 @@
 /** Defines the row that every view shows for a machine: its state, whether it needs a person, and its oldest missing security fix. */
 import { omitUndefined } from '../omit-undefined.ts';
-import { problemLabels } from '../records/open-problems.ts';
+import { needsOwner, formatProblemLabel } from '../records/open-problems.ts';
 import type { TimerOutlook } from '../schedules/timer-outlook.ts';
 import { listExposures, type Exposure } from './exposure.ts';
 import { isUnscheduled, type InventoryRow } from './inventory.ts';
-import { isOnlyUntracked, isWatched, updateStatusLabels, type AssessedRow } from './status.ts';
+import { isOnlyUntracked, updateStatusLabels, type AssessedRow } from './status.ts';
 import { kernelIntervalMs } from './exposure-rule.ts';
 
 /** Most urgent first. `routine` is pending work that needs no person, and `unchecked` a machine whose updates proxroll does not read. */
-export const attentionLevels = ['broken', 'attention', 'unknown', 'routine', 'ok', 'unchecked'] as const;
+export const attentionLevels = ['broken', 'attention', 'unknown', 'dismissed', 'routine', 'ok', 'unchecked'] as const;
 export type AttentionLevel = (typeof attentionLevels)[number];
 
 export const coverages = ['patched', 'command-only', 'stopped', 'excluded', 'unsupported', 'not-enrolled'] as const;
@@ -92,12 +92,13 @@ export function summarizeMachine(assessed: AssessedRow, timer: TimerOutlook | un
 
 /** Names the machine's most serious problem, and then its state if that says more. */
 export function listStatusLabels(assessed: AssessedRow): readonly [string, ...string[]] {
-  const { row, status, problems: [problem] = [] } = assessed;
+  const { row, status, problems = [] } = assessed;
+  const problem = problems.find(({ dismissal }) => dismissal === undefined) ?? problems[0];
   const isUnchecked = isLeftAlone(row) || isOnlyUntracked(assessed);
   const state = isUnchecked ? coverageLabels[getCoverage(row)] : updateStatusLabels[status];
   if (problem === undefined) return [state];
   const isImplied = !isUnchecked && ['needs-repair', 'got-worse', 'open-problem', 'skipped'].includes(status);
-  return [`${problemLabels[problem.kind]}${isWatched(problem) ? '' : ', no longer watched'}`, ...(isImplied ? [] : [state])];
+  return [formatProblemLabel(problem), ...(isImplied ? [] : [state])];
 }
 
 function decideLevel(
@@ -107,9 +108,16 @@ function decideLevel(
   nowMs: number,
 ): Pick<MachineSummary, 'level' | 'reason'> {
   const { row, status, whyUnknown, isCommandOnly } = assessed;
-  const problems = assessed.problems?.filter(isWatched) ?? [];
-  if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return { level: 'broken' };
+  const problems = assessed.problems?.filter(needsOwner) ?? [];
+  const dismissed = assessed.problems?.filter(({ dismissal }) => dismissal !== undefined) ?? [];
+  if (
+    (status === 'got-worse' && dismissed.every(({ kind }) => kind !== 'worse')) ||
+    problems.some(({ kind }) => kind === 'damage' || kind === 'worse')
+  )
+    return { level: 'broken' };
   if (problems.length > 0) return { level: 'attention' };
+  const hasOtherCause = row.drainedSinceMs !== undefined || dismissed.some(({ facts }) => facts?.hasOtherCause === true);
+  if (dismissed.length > 0 && !hasOtherCause) return { level: 'dismissed' };
   if (isLeftAlone(row) || isOnlyUntracked(assessed)) return { level: 'unchecked' };
   const work = describeManualWork(assessed, exposures, nowMs);
   if (work !== undefined) return { level: 'attention', reason: work };

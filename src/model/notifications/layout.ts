@@ -14,6 +14,8 @@ import { needsAttention, sortParagraphs, type Paragraph, type Statement } from '
 const maxPushWords = 60;
 /** A sentence that quotes a program's output can have any length. */
 const maxSentenceWords = 25;
+/** A longer command for many machines would leave no room for what is wrong with them. */
+const maxClosingWords = 14;
 const maxNamesInSubject = 2;
 
 export interface MailBlock {
@@ -46,9 +48,10 @@ function limitWords(sentence: string): string {
 
 export function listMailBlocks(message: NotificationMessage): readonly MailBlock[] {
   const toBlock = ({ headline, details = [], advice = [] }: Statement, isEmphasized: boolean): MailBlock => ({
-    lead: [headline, `${headline}${formatOpenProblemNote(message.plain ?? [])}`].includes(getHeadline(message))
-      ? ''
-      : toSingleLine(`${headline}.`),
+    lead:
+      headline === '' || [headline, `${headline}${formatOpenProblemNote(message.plain ?? [])}`].includes(getHeadline(message))
+        ? ''
+        : toSingleLine(`${headline}.`),
     isEmphasized,
     parts: toParts(details, advice),
   });
@@ -121,7 +124,9 @@ interface Piece {
 }
 
 function formatPushBody(message: NotificationMessage, maxWords: number): string {
-  const paragraphs = sortParagraphs(message.plain ?? []);
+  const paragraphs = sortParagraphs(message.plain ?? []).filter(({ level }) => level !== 'closing');
+  const last = toParts([], message.plain?.find(({ level }) => level === 'closing')?.advice ?? []);
+  const closing = countWords(formatParts(last)) <= maxClosingWords ? last : [];
   const pieces = paragraphs.flatMap(listPieces);
   const format = (chosen: readonly Piece[]): string => {
     const omitted = pieces.filter((piece) => !chosen.includes(piece));
@@ -129,7 +134,9 @@ function formatPushBody(message: NotificationMessage, maxWords: number): string 
     const count = omitted.filter(({ role, paragraph }) => role === 'headline' && needsAttention(paragraph)).length;
     return [
       ...paragraphs.map((own) => pieces.flatMap((piece) => (piece.paragraph === own && chosen.includes(piece) ? piece.parts : []))),
-      isComplete ? [] : referToDetails(message, count),
+      // There is room for only one last command, unless something that needs attention is left out.
+      isComplete || (count === 0 && closing.length > 0) ? [] : referToDetails(message, count),
+      closing,
     ]
       .flatMap((parts) => formatParts(parts) || [])
       .join('\n');

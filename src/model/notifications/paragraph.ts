@@ -8,8 +8,9 @@ import { adviceSchema } from '../records/turn-facts.ts';
  * - `known`: an open problem that has been reported before. It is laid out as `minor`, but a subject with good news mentions it.
  * - `minor`: only a mail has it, unless a push has room to spare.
  * - `success`: what went well.
+ * - `closing`: advice without a headline, which ends the message.
  */
-const paragraphLevels = ['urgent', 'important', 'known', 'minor', 'success'] as const;
+const paragraphLevels = ['urgent', 'important', 'known', 'minor', 'success', 'closing'] as const;
 export type ParagraphLevel = (typeof paragraphLevels)[number];
 
 const statementSchema = z.object({
@@ -40,6 +41,6 @@ export function needsAttention({ level }: Paragraph): boolean {
 
 /** What went well comes last, unless nothing needs attention. The first headline is the message's subject. */
 export function sortParagraphs(paragraphs: readonly Paragraph[]): readonly Paragraph[] {
-  const order: readonly ParagraphLevel[] = paragraphs.some(needsAttention) ? paragraphLevels : ['success', 'known', 'minor'];
+  const order: readonly ParagraphLevel[] = paragraphs.some(needsAttention) ? paragraphLevels : ['success', 'known', 'minor', 'closing'];
   return order.flatMap((wanted) => paragraphs.filter(({ level }) => level === wanted));
 }

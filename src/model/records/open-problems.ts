@@ -1,5 +1,6 @@
 /** Derives the list of open problems that `status`, the web UI, the metrics and the messages all show. */
 import { omitUndefined } from '../omit-undefined.ts';
+import { listFaultCauseIds, type DismissalNote } from './dismissal.ts';
 import { listUnpassedTurns, problemKinds, type MachineRecord, type ProblemKind } from './machine-record.ts';
 import { formatAdviceLine, toAdviceSteps, type AdviceStep } from '../text/advice-steps.ts';
 import { pluralize } from '../text/format.ts';
@@ -27,6 +28,8 @@ export interface MachineProblem {
   readonly isOnlyHalfInstalled?: true;
   /** True if the machine is excluded from patching, so that it is neither inspected nor reminded of. */
   readonly isUnwatched?: true;
+  /** Set if a person has stopped its reminders. */
+  readonly dismissal?: DismissalNote;
   /** The full or unhealthy storage that is the cause, as `NODE/STORAGE`. */
   readonly faultyPool?: string;
   readonly sinceMs: number;
@@ -37,6 +40,12 @@ export interface MachineProblem {
 
 export interface ProblemFacts extends Partial<TurnBrief> {
   readonly code?: string;
+  /** What a dismissal has to name to cover the problem. */
+  readonly causeIds?: readonly string[];
+  /** True if a choice keeps the fix away. Such a problem is listed only while it is dismissed. */
+  readonly isChoice?: true;
+  /** True if the problem is dismissed, but another cause also keeps fixes from its machine. */
+  readonly hasOtherCause?: true;
   /** Set for damage that no step has reported. */
   readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
   /** True if the machine is not known to work, because of this problem or another. */
@@ -72,8 +81,17 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   receiver: 'messages not delivered',
 };
 
+export function needsOwner({ isUnwatched, dismissal }: MachineProblem): boolean {
+  return isUnwatched !== true && dismissal === undefined;
+}
+
+export function formatProblemLabel({ kind, isUnwatched, dismissal, facts }: MachineProblem): string {
+  const label = facts?.isChoice === true ? 'lacks security fixes' : problemLabels[kind];
+  return `${label}${isUnwatched === true ? ', no longer watched' : ''}${dismissal === undefined ? '' : ', dismissed'}`;
+}
+
 export function formatDoubtAdvice(target: string): RichText {
-  return rich`check that it works; to accept it as it is: ${cmd`proxroll updates ${target} --accept`}`;
+  return rich`check that it works; to accept it as it is: ${cmd`proxroll dismiss ${target}`}`;
 }
 
 /** The most serious kind comes first, and within a kind the oldest problem. */
@@ -132,7 +150,7 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
     vmid: record.guest?.vmid,
     run: first.run || undefined,
     faultyPool: first.faultyPool,
-    facts: collectFacts(record, first, held),
+    facts: { ...collectFacts(record, first, held), causeIds: faults.flatMap((fault) => listFaultCauseIds(kind, fault, record)) },
     remedy: formatAdviceLine(steps) || undefined,
     evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,

@@ -1,8 +1,7 @@
 /** Says what the timer will do next, so that a view can tell the updates that need a person from those that only need time. */
 import { z } from 'zod';
-import { isWatched } from '../inventory/status.ts';
 import { omitUndefined } from '../omit-undefined.ts';
-import type { MachineProblem } from '../records/open-problems.ts';
+import { needsOwner, type MachineProblem } from '../records/open-problems.ts';
 import { isScheduleFailing } from './failing-schedule.ts';
 import type { ScheduleStatus } from './schedule-status.ts';
 
@@ -25,7 +24,7 @@ export type TimerOutlook = Readonly<z.infer<typeof timerOutlookSchema>>;
 export function buildTimerOutlook(schedules: readonly ScheduleStatus[], problems: readonly MachineProblem[], nowMs: number): TimerOutlook {
   return {
     starts: schedules.flatMap((schedule) => findComingStart(schedule) ?? []).sort((a, b) => a.atMs - b.atMs),
-    failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(isWatched), nowMs)).length,
+    failingSchedules: schedules.filter((schedule) => isScheduleFailing(schedule, problems.filter(needsOwner), nowMs)).length,
   };
 }
 

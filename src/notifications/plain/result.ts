@@ -9,7 +9,7 @@ import { listProblemCauses } from '../../model/health/health.ts';
 import { needsAttention, type Paragraph, type ParagraphLevel } from '../../model/notifications/paragraph.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
-import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
@@ -33,7 +33,7 @@ export function describeResult(
   otherRuns: readonly Paragraph[] = [],
 ): readonly Paragraph[] {
   const own = groupBy(
-    problems.filter(({ run }) => run === state.run),
+    problems.filter(({ run }) => run === state.run).sort((a, b) => Number(needsOwner(b)) - Number(needsOwner(a))),
     ({ machine }) => machine,
   ).map(([worst]) => worst);
   const explained = own.map(({ machine }) => machine);
@@ -41,8 +41,7 @@ export function describeResult(
     .map(([worst]) => worst)
     .filter(({ machine }) => !explained.includes(machine));
   const earlier = problems.filter(
-    ({ machine, kind, run, isUnwatched }) =>
-      run !== state.run && isUnwatched !== true && (kind === 'damage' || !explained.includes(machine)),
+    (problem) => problem.run !== state.run && needsOwner(problem) && (problem.kind === 'damage' || !explained.includes(problem.machine)),
   );
   const stops = state.nodeLimits?.filter(({ skips }) => skips === 'all') ?? [];
   const stopped = stops.flatMap(({ nodes }) => nodes);
@@ -52,7 +51,10 @@ export function describeResult(
     ...stops.map(describeStopOfNodeWork),
     ...groupStatements([
       ...stateProblems(
-        own.filter((one) => one.kind !== 'unpatched' || !stopped.includes(one.machine)),
+        own.filter(
+          (one) =>
+            (one.kind !== 'unpatched' || !stopped.includes(one.machine)) && (state.trigger !== 'timer' || one.dismissal === undefined),
+        ),
         state.lastAtMs,
       ),
       ...remarks,

@@ -5,6 +5,7 @@
 import type { Inventory, InventoryRow, SeenFix } from '../../model/inventory/inventory.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { QueryResult } from '../../model/query-result.ts';
+import type { DismissalRecord } from '../../model/records/dismissal.ts';
 import { applyRollbacks, getMachineKey, type MachineUpdate, type RecordedUpdate } from './machine-updates.ts';
 import { getCoverage, type Coverage } from '../../model/inventory/machine-summary.ts';
 import { hasSupportEnded } from '../../model/inventory/status.ts';
@@ -14,6 +15,8 @@ export interface PeriodReport {
   readonly untilMs: number;
   readonly gaps: readonly HistoryGap[];
   readonly machines: readonly MachinePeriod[];
+  /** The dismissals that were in force during the period. It is missing if there were none. */
+  readonly dismissals?: readonly DismissalRecord[];
 }
 
 export const historyGapKinds = ['no-earlier-runs', 'deleted-runs', 'damaged-run', 'machines-unknown'] as const;
@@ -53,6 +56,7 @@ export interface StoredHistory {
   readonly runs: readonly RunUpdates[];
   readonly deletedUntilMs: number | undefined;
   readonly inventory: QueryResult<Inventory>;
+  readonly dismissals?: readonly DismissalRecord[];
 }
 
 type Period = Pick<PeriodReport, 'sinceMs' | 'untilMs'>;
@@ -72,7 +76,16 @@ export function buildPeriodReport(history: StoredHistory, since: number | undefi
       ? { ...group, fixes: [] }
       : { ...group, coverage: getCoverage(row), ...timeFixes(row, period), ...findBlindSpots(row, period) },
   );
-  return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines };
+  const dismissals = selectDismissals(history.dismissals ?? [], period);
+  return { ...period, gaps: listGaps(history, period.sinceMs, firstRunMs), machines, ...(dismissals.length === 0 ? {} : { dismissals }) };
+}
+
+/** One command may have dismissed several causes with the same summary. */
+function selectDismissals(all: readonly DismissalRecord[], { sinceMs, untilMs }: Period): readonly DismissalRecord[] {
+  const selected = all
+    .filter(({ note, endedAtMs = Infinity }) => note.atMs <= untilMs && endedAtMs >= sinceMs)
+    .map(({ machine, summary, note, endedAtMs = Infinity }) => ({ machine, summary, note, ...(endedAtMs > untilMs ? {} : { endedAtMs }) }));
+  return [...new Map(selected.map((one) => [JSON.stringify(one), one])).values()].sort((a, b) => a.note.atMs - b.note.atMs);
 }
 
 interface MachineGroup {

@@ -4,6 +4,8 @@ import { isSecurityUpdate, type PackageChange } from '../../model/packages/packa
 import { formatList, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { describeApproval, formatReasonSuffix } from '../run-report/audit-lines.ts';
+import { toSentence } from '../../model/text/sentences.ts';
+import { describeDismissal } from '../status/dismissal-text.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
@@ -20,11 +22,18 @@ export function formatPeriodReport(period: PeriodReport, { width, colour }: Text
   const report = { ...period, machines: period.machines.map(markDeletedNamesake) };
   const bold = (text: string): string => createColourizer(colour)('bold', text);
   const gaps = [...report.gaps.map(describeGap), ...describeFixGaps(report)];
+  const dismissals = (report.dismissals ?? []).map(
+    ({ machine, summary, note, endedAtMs }) =>
+      `${machine}: ${toSentence(summary)} ${toSentence(describeDismissal(note))}${endedAtMs === undefined ? '' : ` That ended on ${formatDate(endedAtMs)}.`}`,
+  );
   const rows = report.machines.map((machine) => ({ cells: summarizeMachine(machine, report) }));
   return [
     bold(`Updates and security fixes from ${formatDateTime(report.sinceMs)} to ${formatDateTime(report.untilMs)}`),
     ...(rows.length === 0 ? [] : ['', ...formatTable(summaryColumns, rows, width)]),
     ...(gaps.length === 0 ? [] : ['', bold('Gaps in the stored history'), ...gaps.flatMap((gap) => wrapWithIndent('  - ', gap, width))]),
+    ...(dismissals.length === 0
+      ? []
+      : ['', bold('Dismissed reminders'), ...dismissals.flatMap((one) => wrapWithIndent('  - ', one, width))]),
     ...report.machines.flatMap(({ machine, updates, fixes }) => {
       const lines = [...updates.flatMap((update) => formatUpdate(update, machine, width)), ...formatFixes(fixes, width)];
       return lines.length === 0 ? [] : ['', bold(machine), ...lines];

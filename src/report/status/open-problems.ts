@@ -1,9 +1,10 @@
 /** Describes the open problems in full, for `status --verbose` and `updates NAME`. */
-import { omitRepeatedProblems, problemLabels, type MachineProblem } from '../../model/records/open-problems.ts';
+import { omitRepeatedProblems, formatProblemLabel, type MachineProblem } from '../../model/records/open-problems.ts';
 import { formatDuration, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { layOutParts, wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
+import { describeDismissal } from './dismissal-text.ts';
 import type { AdviceStep } from '../../model/text/advice-steps.ts';
 import type { TextPart } from '../../model/text/rich-text.ts';
 
@@ -23,14 +24,14 @@ function toAdviceParts({ text, command }: AdviceStep): readonly TextPart[] {
 }
 
 function formatProblem(problem: MachineProblem, nowMs: number, width: number): readonly string[] {
-  const { machine, kind, summary, evidence, steps, isUnwatched, sinceMs } = problem;
-  const label = `${problemLabels[kind]}${isUnwatched === true ? ', no longer watched' : ''}`;
+  const { machine, kind, summary, evidence, steps, isUnwatched, dismissal, sinceMs } = problem;
   const needsRefresh = kind === 'damage' && isUnwatched !== true && steps.every(({ command }) => command !== refreshStep.command);
   const advice = [...steps, ...(needsRefresh ? [refreshStep] : [])].flatMap(toAdviceParts);
   return [
-    ...wrapText(`Open problem of ${machine}: ${label}, ${formatProblemAge(sinceMs, nowMs)}`, width),
+    ...wrapText(`Open problem of ${machine}: ${formatProblemLabel(problem)}, ${formatProblemAge(sinceMs, nowMs)}`, width),
     ...wrapWithIndent('  seen: ', summary, width),
     ...(evidence === undefined || evidence === problem.facts?.evidence ? [] : wrapWithIndent('  now: ', evidence, width)),
+    ...(dismissal === undefined ? [] : wrapWithIndent('  ', describeDismissal(dismissal), width)),
     ...(advice.length === 0 ? [] : layOutParts('  next: ', advice, width)),
   ];
 }

@@ -43,6 +43,7 @@ const verdictColours: Readonly<Record<SiteVerdict['level'], TerminalColour>> = {
   broken: 'red',
   attention: 'yellow',
   unknown: 'yellow',
+  dismissed: 'green',
   routine: 'green',
   ok: 'green',
 };

@@ -9,9 +9,9 @@ import {
   type SummarizedRow,
   getCoverage,
 } from '../../model/inventory/machine-summary.ts';
-import { assessInventory, isProblemOfRow, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
+import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { MachineProblem } from '../../model/records/open-problems.ts';
+import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
 import { formatList, pluralize } from '../../model/text/format.ts';
 import { formatScheduledStart } from '../terminal/time-format.ts';
@@ -48,7 +48,7 @@ export function judgeInventory(
 }
 
 export function judgeSite(facts: SiteFacts, nowMs: number): SiteVerdict {
-  const [level, headline] = findFault(facts) ?? findGap(facts) ?? describeSoundSite(facts);
+  const [level, headline] = findFault(facts) ?? findGap(facts) ?? describeDismissals(facts) ?? describeSoundSite(facts);
   return {
     level,
     headline,
@@ -68,7 +68,7 @@ function findFault(facts: SiteFacts): Judgement | undefined {
   const { rows = [], problems = [], timer } = facts;
   // A certificate or a network device can have a problem, but has no row.
   const others = problems.filter(
-    (problem) => problem.kind !== 'receiver' && isWatched(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
+    (problem) => problem.kind !== 'receiver' && needsOwner(problem) && !rows.some(({ row }) => isProblemOfRow(problem, row)),
   );
   const count = rows.filter(({ summary }) => needsAttention(summary.level)).length + new Set(others.map(({ machine }) => machine)).size;
   const isBroken = selectRows(facts, 'broken').length > 0 || others.some(({ kind }) => kind === 'damage' || kind === 'worse');
@@ -89,6 +89,11 @@ function findGap(facts: SiteFacts): Judgement | undefined {
   if (problems === undefined || guestListError !== undefined) return ['unknown', 'The update status is incomplete'];
   const isNothingChecked = selectRows(facts, 'unchecked').length === rows.length;
   return isNothingChecked ? ['unknown', `No machine${describeScope(facts)} is checked for updates`] : undefined;
+}
+
+function describeDismissals({ problems = [] }: SiteFacts): Judgement | undefined {
+  const hasDismissal = problems.some(({ dismissal }) => dismissal !== undefined);
+  return hasDismissal ? ['dismissed', 'Nothing needs attention, apart from what has been dismissed'] : undefined;
 }
 
 function describeSoundSite(facts: SiteFacts): Judgement {

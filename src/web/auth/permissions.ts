@@ -117,6 +117,8 @@ const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGues
 const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
 /** Every rollback stops and starts its guest. `rollback-rights.ts` adds what its plan needs. */
 const rollBack: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot.Rollback'], patchesGuests: false };
+/** A dismissal changes what the administrators hear of a guest, and may free its snapshot. */
+const dismiss: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.Config.Options', 'VM.Snapshot'], patchesGuests: false };
 
 const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.
@@ -129,6 +131,8 @@ const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   hold: manage,
   unhold: manage,
   withdraw: manage,
+  dismiss,
+  'undo-dismissal': dismiss,
   'plan-machine': execute,
   'plan-rollback': rollBack,
   rollback: rollBack,

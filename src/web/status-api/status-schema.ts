@@ -15,7 +15,11 @@ const time = (description: string) => z.string().optional().describe(`${descript
 const rowSchema = z.object({
   id: z.string().describe('A stable key, such as `node/pve1` or `guest/101`.'),
   name: z.string(),
-  level: z.enum(attentionLevels).describe('`broken` and `attention` need a person, and `routine` is pending work that does not.'),
+  level: z
+    .enum(attentionLevels)
+    .describe(
+      '`broken` and `attention` need a person. `routine` is pending work that does not, and with `dismissed`, a person has accepted what is wrong.',
+    ),
   label: z.string().describe('Its most serious problem or its state, in words.'),
   reason: z.string().optional().describe('Why it needs attention, if no open problem says so.'),
   coverage: z.enum(coverages).describe('`patched` if proxroll installs its updates, or else why it does not.'),

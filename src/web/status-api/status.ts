@@ -3,8 +3,8 @@ import { getRunOutcome } from '../../engine/outcome/outcome.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import { pausedRunNeedsOperator } from '../../gates/admission/admission.ts';
 import { getInventoryRowId, type Inventory } from '../../model/inventory/inventory.ts';
-import { assessInventory, isProblemOfRow, isRecent, isWatched, type AssessedRow } from '../../model/inventory/status.ts';
-import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { assessInventory, isProblemOfRow, isRecent, type AssessedRow } from '../../model/inventory/status.ts';
+import { needsOwner, omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
 import type { ScheduleSummary } from './schedule-summary.ts';
 import { dashboardStates, statesNeedingAttention, type DashboardState, type DashboardStatus, type DashboardRow } from './status-schema.ts';
 import { summarizeRows, type SummarizedRow } from '../../model/inventory/machine-summary.ts';
@@ -24,7 +24,7 @@ export function buildDashboardStatus(facts: DashboardFacts, { ids, isRestricted 
   const { runs, inventory, problems, schedules } = isRestricted ? restrictFacts(facts, ids) : facts;
   const assessment = inventory && assessInventory(inventory, nowMs, problems);
   const totals = assessment?.totals;
-  const openProblems = problems && omitRepeatedProblems(problems.filter(isWatched)).length;
+  const openProblems = problems && omitRepeatedProblems(problems.filter(needsOwner)).length;
   const states: readonly DashboardState[] = [
     ...(runs?.map(classifyRun) ?? ['stale' as const]),
     ...(assessment?.rows.map(classifyMachine) ?? []),

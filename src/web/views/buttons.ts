@@ -25,6 +25,8 @@ export interface Button {
     readonly consequences: readonly string[];
     readonly label: string;
     readonly isDestructive?: true;
+    /** Further fields that the user may fill in. */
+    readonly inputs?: SafeHtml;
   };
 }
 
@@ -69,7 +71,7 @@ function renderButton({ action, label, fields = {}, isPrimary, confirmation }: B
   // open confirmation.
   return markup`<details class="confirm" id="${['confirm', action, ...Object.values(fields)].join('-')}"><summary class="${style}"><span>${label}&hellip;</span><span>Go back</span></summary>
     <div><b>${confirmation.question}</b>${confirmation.consequences.map((text) => markup`<p>${text}</p>`)}
-    ${renderActionForm(viewer, action, confirmation.label, markup`${hidden}${renderReasonField(fields['plan'])}`, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
+    ${renderActionForm(viewer, action, confirmation.label, markup`${hidden}${confirmation.inputs ?? renderReasonField(fields['plan'])}`, confirmation.isDestructive ? 'danger' : 'primary')}</div></details>`;
 }
 
 /** Every action that names a plan starts or approves it, and records a reason. */

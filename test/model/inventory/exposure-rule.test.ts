@@ -87,7 +87,7 @@ const cases: readonly (readonly [string, (day: number) => Day, string])[] = [
     '1 expected, 17 overdue none',
   ],
   ['a paused run', () => ({ schedules: [every(7, { obstacle: 'paused-run' })] }), '1 expected, 10 overdue paused-run'],
-  ['no schedule', () => ({ schedules: [] }), '1 row-only, 8 overdue unscheduled'],
+  ['no schedule', () => ({ schedules: [] }), '1 row-only, 8 choice unscheduled'],
   [
     'a timer that starts late',
     (day) => ({ isTimerOn: day >= 30, isTimetableNew: day === 30 }),
@@ -183,7 +183,7 @@ const verdicts: readonly (readonly [what: string, day: number, Day, levelAndCaus
   ['a restart in the run that installs', 2, { row: installed }, 'expected none', 7],
   ['a restart for what may be no fix', 10, { row: installed, reading: { marksNoFixes: true } }, 'choice manual-restart'],
   ['a restart that no schedule does', 10, { row: installed, schedules: [every(7, { restarts: false })] }, 'choice manual-restart'],
-  ['a restart without any schedule', 10, { row: installed, schedules: [] }, 'overdue unscheduled'],
+  ['a restart without any schedule', 10, { row: installed, schedules: [] }, 'choice unscheduled'],
   ['a schedule that only installs', 10, { schedules: [every(7, { restarts: false })] }, 'overdue none', 7],
   ['an unreadable machine', 10, unreadable(), 'overdue unreadable'],
   ['an unreadable machine and a paused run', 10, unreadable('paused-run'), 'overdue paused-run'],

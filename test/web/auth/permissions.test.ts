@@ -166,6 +166,8 @@ const required: Readonly<Record<Exclude<WebUiAction['wish'], 'resources' | 'appr
   hold: [manageNode, 'VM.Audit'],
   unhold: [manageNode, 'VM.Audit'],
   withdraw: [manageNode, 'VM.Audit'],
+  dismiss: [manageNode, 'VM.Audit VM.Config.Options VM.Snapshot'],
+  'undo-dismissal': [manageNode, 'VM.Audit VM.Config.Options VM.Snapshot'],
   'plan-machine': [manageNode, patchGuest],
   'plan-rollback': [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot.Rollback'],
   rollback: [manageNode, 'VM.Audit VM.PowerMgmt VM.Snapshot.Rollback'],

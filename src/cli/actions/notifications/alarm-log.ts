@@ -15,13 +15,12 @@ import {
   type AlertChanges,
   type AlertObservation,
 } from '../../../notifications/news-and-reminders.ts';
-import { readReceiverProblems } from '../../../engine/records/receiver-file.ts';
-import { readMachineRecords } from '../../../engine/records/record-store.ts';
-import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
+import { readMachineRecords, readSiteProblems } from '../../../engine/records/record-store.ts';
+import type { ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
 import { readInventory } from '../../../engine/inventory/inventory-file.ts';
 import { addMissingFixes } from '../../../model/inventory/missing-fixes.ts';
 import { withStoreLock } from '../../../engine/locks/store-lock.ts';
-import { listOpenProblems, type MachineProblem } from '../../../model/records/open-problems.ts';
+import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
 import { claimExplainedExposures, claimExposureReport, claimOwnExposures } from './exposure-log.ts';
@@ -30,6 +29,7 @@ import { listSnapshotsLeftToOwner, type LeftSnapshot } from '../../../model/copi
 export interface MachineConditions {
   readonly leftSnapshots?: readonly LeftSnapshot[];
   readonly problems: readonly MachineProblem[];
+  readonly verdicts?: readonly ExposureVerdict[];
   /** The guests whose last turn has ended with a rollback. */
   readonly rolledBack: readonly string[];
 }
@@ -60,7 +60,7 @@ function getPath(run: string): string {
 async function readMachineConditions(store: StateStore): Promise<MachineConditions> {
   const records = await readMachineRecords(store);
   return {
-    problems: [...listOpenProblems(records), ...(await readReceiverProblems(store))],
+    ...(await readSiteProblems(store, records)),
     leftSnapshots: listSnapshotsLeftToOwner(records),
     rolledBack: records.flatMap(({ title, lastTurn }) => (lastTurn?.result === 'rolled-back' ? title : [])),
   };
@@ -107,10 +107,9 @@ export function createAlarmLog(store: StateStore, onError: (error: unknown) => v
       const { current, covers, defersEnds = false } = observation;
       let changes: AlertChanges = { begun: current, ended: [], unwatched: [], reminders: [] };
       const claim = async (): Promise<void> => {
-        const verdicts = await readExposureVerdicts(store).catch(fallBackTo([]));
-        const { problems, leftSnapshots = [] } = await readMachines(store);
+        const { problems, verdicts = [], leftSnapshots = [] } = await readMachines(store);
         const all = [...current, ...listMachineAlerts(addMissingFixes(problems, verdicts))];
-        changes = { ...changes, begun: all.filter(({ isUnwatched }) => isUnwatched !== true) };
+        changes = { ...changes, begun: all.filter(({ isUnwatched, problem }) => (isUnwatched ?? problem?.dismissal) === undefined) };
         const before = (await readJsonFile(store, alertsPath, alertStateSchema)) ?? { alerts: [] };
         const { state, ...found } = compareAlerts(
           before,

@@ -27,6 +27,7 @@ const maxRefreshGapMs = 26 * 3_600_000;
 /** What other messages report. */
 export interface OtherProblems {
   readonly problems: readonly MachineProblem[];
+  readonly verdicts?: readonly ExposureVerdict[];
   readonly alerts: readonly Alert[];
   /** A drained node has a daily reminder instead of an alert. */
   readonly includesDrain: boolean;
@@ -54,10 +55,10 @@ export async function claimExposureReport(
   nowMs: number,
 ): Promise<(ExposureReport & { readonly cluster: string | undefined }) | undefined> {
   const before = (await readJsonFile(store, path, fileSchema)) ?? { reported: [], refreshedAtMs: 0 };
-  const verdicts = await readExposureVerdicts(store);
-  const isEmpty = verdicts.length + before.reported.length === 0;
+  const isEmpty = (await readExposureVerdicts(store)).length + before.reported.length === 0;
   if (occasion === 'hourly' && (isEmpty || Math.abs(nowMs - before.refreshedAtMs) < maxRefreshGapMs)) return undefined;
   const [others, stored] = [await readOthers(), await readInventory(store)];
+  const { verdicts = await readExposureVerdicts(store) } = others;
   const inventory = stored.known ? stored.value : undefined;
   const { groups, ended, reported } = compareExposures(before.reported, verdicts, (verdict) => isExplained(verdict, others), nowMs);
   const rows = inventory === undefined || inventory.guestListError !== undefined ? undefined : inventory.rows;
@@ -84,7 +85,9 @@ function selectProblems({ problems, alerts }: Pick<OtherProblems, 'problems' | '
 /** Counts a message about these alerts for the exposures that it explains, and returns the machines that it must name for that. */
 export async function claimExplainedExposures(store: StateStore, others: OtherProblems, nowMs: number): Promise<readonly string[]> {
   const problems = selectProblems(others);
-  const explained = (await readExposureVerdicts(store)).filter((verdict) => isExplained(verdict, { ...others, problems }));
+  const explained = (others.verdicts ?? []).filter(
+    (verdict) => verdict.dismissal === undefined && isExplained(verdict, { ...others, problems }),
+  );
   await markExposures(store, explained, nowMs);
   return [...new Set(explained.flatMap((verdict) => (isExplainedByProblem(verdict, problems) ? [] : verdict.machine)))];
 }

@@ -23,6 +23,7 @@ import { findNodeLimit } from '../../../model/run/node-limit.ts';
 import type { StepKind, StepName } from '../../../model/plan/step.ts';
 import { emphasizeNews } from '../../../notifications/plain/result.ts';
 import { needsAttention } from '../../../model/notifications/paragraph.ts';
+import { addDismissAdvice } from '../../../notifications/dismiss-advice.ts';
 import { addWaitingMachines } from '../../../notifications/exposure-messages.ts';
 
 type Changes = AlertChanges & { readonly waitingMachines?: readonly string[] };
@@ -51,6 +52,7 @@ export interface NewsFilterOptions {
   /** Returns true if the schedule's own settings ask for its notices. */
   readonly asksForNotices: (schedule: string) => boolean;
   readonly recheck: (alert: Alert, keys: readonly string[]) => Promise<Alert | undefined>;
+  readonly isQuietenedByHold: (alert: Alert) => Promise<boolean>;
 }
 
 /** A schedule that has not run for this long is announced once, whatever its plan. */
@@ -65,6 +67,7 @@ export function createNewsFilter({
   getTimes,
   asksForNotices,
   recheck,
+  isQuietenedByHold,
 }: NewsFilterOptions): NewsFilter {
   const existing = schedules.length === 0 ? [defaultScheduleName] : schedules;
   let isStartReported = false;
@@ -79,7 +82,7 @@ export function createNewsFilter({
     // A schedule with a new reason for not starting gets its own message at this very moment.
     const refused = changes.begun.filter(({ source }) => source === 'start').map(({ schedule }) => schedule);
     const due = changes.reminders.filter(({ source, schedule }) => source !== 'start' || !refused.includes(schedule));
-    const reminders = omitSecondAccounts(await recheckReminders(due, observation.current, recheck));
+    const reminders = omitSecondAccounts(await recheckReminders(due, observation.current, { recheck, isQuietenedByHold }));
     return { ...changes, reminders, waitingMachines: reminders.length === 0 ? [] : await alarms.claimWaitingMachines(reminders, clock) };
   };
   const describe = (origin: Pick<NotificationMessage, 'cluster' | 'host'>, { reminders, waitingMachines = [], ...changes }: Changes) => [
@@ -90,7 +93,10 @@ export function createNewsFilter({
       reminders: [],
     }),
     ...buildAlertNotifications(origin, clock.now(), { begun: [], ended: [], unwatched: [], reminders }).map((reminder) =>
-      addWaitingMachines(reminder, waitingMachines),
+      addDismissAdvice(addWaitingMachines(reminder, waitingMachines), [
+        ...reminders.filter(isOfMachine).map(({ subject }) => subject),
+        ...waitingMachines,
+      ]),
     ),
   ];
   const filter = async (
@@ -140,14 +146,13 @@ export function createNewsFilter({
       const disruptsNode = plan.nodePlans.some(({ drained, rebootReasons }) => drained || rebootReasons.length > 0);
       const isRoutine = runsMoreThanWeekly(schedule) && !disruptsNode && !asksForNotices(schedule);
       const obstacles = findings.map(getFindingKey).filter(isSkippedWorkKey);
-      // A frequent schedule warns of an obstacle once, and leaves the rest to the weekly reminder.
-      const warnsOnce = isRoutine && obstacles.length > 0 && approval === undefined;
+      // A notice warns of an obstacle once, and leaves the rest to the weekly reminder.
+      const warnsOnce = obstacles.length > 0 && approval === undefined;
       const keys = [...obstacles, ...listSuspectKeys(plan), ...(hasRunRecently || !isRoutine ? [] : ['first-run'])];
       if (message.severity !== 'info' && !warnsOnce) return filter(message, 'notice', keys, true);
-      if (!hasRunRecently) return filter(message, 'notice', keys, !isRoutine);
       const news = await filter(message, 'notice', keys);
-      if (news.includes(message) || hasNoNewWork(plan, await alarms.readMachines())) return news;
-      return [isRoutine ? { ...message, severity: 'info', isRoutine } : message, ...news];
+      if (news.includes(message) || (hasRunRecently ? hasNoNewWork(plan, await alarms.readMachines()) : isRoutine)) return news;
+      return [{ ...message, severity: 'info', ...(isRoutine ? { isRoutine } : {}) }, ...news];
     },
     filterResult: async (message, state, delivery) => {
       const current = state.trigger === 'timer' ? listRemarkAlerts(message, state, await alarms.readMachines()) : [];
@@ -190,10 +195,11 @@ export function createNewsFilter({
 async function recheckReminders(
   reminders: readonly Alert[],
   current: readonly Alert[],
-  recheck: NewsFilterOptions['recheck'],
+  { recheck, isQuietenedByHold }: Pick<NewsFilterOptions, 'recheck' | 'isQuietenedByHold'>,
 ): Promise<readonly Alert[]> {
   const getGroup = ({ source, schedule, run }: Alert): string => `${source}/${schedule ?? run}`;
-  const checked = reminders.filter(isOfMachine);
+  const checked: Alert[] = [];
+  for (const alert of reminders.filter(isOfMachine)) if (!(await isQuietenedByHold(alert))) checked.push(alert);
   for (const [group, alert] of new Map(reminders.filter((one) => !isOfMachine(one)).map((one) => [getGroup(one), one]))) {
     const isInGroup = (other: Alert): boolean => getGroup(other) === group;
     const keys = reminders.filter(isInGroup).map(({ key }) => key);

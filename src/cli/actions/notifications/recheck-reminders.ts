@@ -23,6 +23,15 @@ import { capitalize } from '../../../model/text/sentences.ts';
 import { buildParagraph } from '../../../notifications/plain/sentences.ts';
 import { awaitsLateNode } from '../../../engine/paused-runs/returned-node.ts';
 import { adviseAnotherTime } from '../../../engine/schedules/missed-starts.ts';
+import { readInventory } from '../../../engine/inventory/inventory-file.ts';
+import { getLocalShell } from '../../../engine/schedules/timer-state.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { holdFilesQuery } from '../../../clients/linux/host.ts';
+import { clusterHoldPath, isHoldActive } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { isHookRecordTitle } from '../../../model/hooks/hook.ts';
+import { isProblemOfRow } from '../../../model/inventory/status.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import { tryRead } from '../../../stages/pve/discovery/try-read.ts';
 
 /**
  * Returns the alert as it stands now, or `undefined` if it no longer holds. It never rejects.
@@ -36,6 +45,20 @@ export async function recheckAlert(runtime: Runtime, alert: Alert, keys: readonl
     const detail = `checking it again has failed: ${error instanceof Error ? error.message : String(error)}`;
     return { ...alert, label: 'not started', detail, steps: [], plain: undefined };
   }
+}
+
+/** Nobody is asked to patch a machine that is on hold. It never rejects, and a hold that cannot be read quietens nothing. */
+export async function isQuietenedByHold(runtime: Runtime, { problem }: Alert): Promise<boolean> {
+  if (problem === undefined || !['failure', 'unpatched', 'repository'].includes(problem.kind) || isHookRecordTitle(problem.machine))
+    return false;
+  const { store, clock } = runtime.ports;
+  const isHeld = await tryRead(async () => {
+    const hold = valueOrDefault(await readInventory(store), undefined)?.rows.find((row) => isProblemOfRow(problem, row))?.hold;
+    if (hold !== undefined && clock.now() < (hold.untilMs ?? Infinity)) return true;
+    const files = await runQuery(getLocalShell(runtime), holdFilesQuery([clusterHoldPath]));
+    return files.some(({ text }) => isHoldActive(text, clock.now()));
+  });
+  return valueOrDefault(isHeld, false);
 }
 
 /** Only resuming shows whether the cause of a pause is gone, so the advice for that cause is left out. */

@@ -22,6 +22,7 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { getNextWindowOpeningMs } from '../../../engine/time-budget/time-left.ts';
 import type { CliActions, WebUiProcessDependencies, PlanResult } from '../../interfaces.ts';
 import { approveSavedPlan } from '../../commands/approve.ts';
+import { parseDismissalEnd } from '../../commands/dismiss.ts';
 import { performWebUiActionIfAuthorized } from './page-authorization.ts';
 import { buildPlanChangedError } from '../../output/plan-output.ts';
 import { predictWhetherRunMayStart } from '../../preview-admission.ts';
@@ -94,9 +95,26 @@ async function performPageAction(session: CliSession, action: WebUiAction, accou
       await assertNoManualHold(session);
       await (await session.connectForRecords()).unhold(undefined);
       return { said: 'The hold was released' };
+    case 'dismiss':
+      return dismiss(session, action);
+    case 'undo-dismissal':
+      await (await session.connectForRecords()).undoDismissal([action.target]);
+      return { said: 'Its reminders are sent again' };
     default:
       return action satisfies never;
   }
+}
+
+/** The answer names no cause, because the account may not be allowed to see it. */
+async function dismiss(
+  session: CliSession,
+  { target, reason, until }: Extract<WebUiAction, { wish: 'dismiss' }>,
+): Promise<WebUiActionResult> {
+  const untilMs = until ? parseDismissalEnd(until, session.environment.clock.now()) : undefined;
+  const [result] = await (
+    await session.connectForRecords()
+  ).dismiss([target], omitUndefined({ reason: sanitizeRunReason(reason), untilMs }));
+  return { said: result?.isChanged === true ? 'Its reminders have stopped' : 'It has nothing to dismiss' };
 }
 
 async function readFactsForPage(session: CliSession): Promise<WebUiRootOnlyData> {

@@ -41,7 +41,7 @@ export const pveCheckExplanations: Readonly<
   exposure: {
     means: 'A machine lacks a security fix that no scheduled run has put to use, or cannot be checked for fixes.',
     fix: rich`Follow the advice in the message. To see what each machine lacks: ${cmd`proxroll updates`}`,
-    more: 'If you want it that way, a hold with `--until` stops the reminders until that date, and excluding the machine stops them for good.',
+    more: 'If you want it that way, `proxroll dismiss NAME` stops the reminders until their cause changes.',
   },
   'skipped-work': {
     means: 'The timer leaves out the work that an obstacle blocks, and does the rest. A run that you start is refused instead.',

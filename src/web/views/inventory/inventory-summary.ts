@@ -2,7 +2,6 @@
 import { getInventoryRowId, type Inventory } from '../../../model/inventory/inventory.ts';
 import {
   assessInventory,
-  isWatched,
   type AssessedRow,
   type InventoryAssessment,
   sumRows,
@@ -14,7 +13,7 @@ import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts
 import { capitalizeSentence } from '../../../report/terminal/text-layout.ts';
 import { buildTableUrl } from '../../table-selection.ts';
 import { formatAge, formatRoughDuration, renderHeading, renderNote, renderTiles, type Tile, type Tone } from '../components.ts';
-import { omitRepeatedProblems } from '../../../model/records/open-problems.ts';
+import { needsOwner, omitRepeatedProblems } from '../../../model/records/open-problems.ts';
 import {
   compareUrgency,
   isLeftAlone,
@@ -75,6 +74,7 @@ const tonesByLevel: Readonly<Record<AttentionLevel, Tone>> = {
   broken: 'bad',
   attention: 'warn',
   unknown: 'warn',
+  dismissed: 'neutral',
   routine: 'live',
   ok: 'good',
   unchecked: 'neutral',
@@ -84,6 +84,7 @@ const verdictLabels: Readonly<Record<SiteVerdict['level'], string>> = {
   broken: 'action needed',
   attention: 'action needed',
   unknown: 'unknown',
+  dismissed: 'no new problems',
   routine: 'no problems',
   ok: 'all is well',
 };
@@ -110,7 +111,7 @@ export function renderInventoryHeading(inventory: DisplayedInventory, nowMs: num
   const problems = omitRepeatedProblems(inventory.value.problems);
   const heading = renderHeading({
     tone: tonesByLevel[level],
-    status: problems.some(isWatched) ? pluralize(problems.length, 'open problem') : verdictLabels[level],
+    status: problems.some(needsOwner) ? pluralize(problems.length, 'open problem') : verdictLabels[level],
     context: `${cluster === undefined ? 'Checked' : `${cluster}, checked`} ${formatAge(refreshedAtMs, nowMs)}`,
     title: headline,
     explanation: markup`<p class="soft">${nextRun === undefined ? emptyHtml : markup`<a href="#outlook">${nextRun}.</a> `}${unchecked === undefined ? '' : `${unchecked}.`}</p>`,

@@ -14,7 +14,8 @@ import { formatInstructionLine } from '../../../model/text/sentences.ts';
 /** The overview folds further problems away, so that the machines stay on the first screen. */
 const maxListedProblems = 4;
 
-function getProblemTone({ kind, isUnwatched }: MachineProblem): Tone {
+function getProblemTone({ kind, isUnwatched, dismissal }: MachineProblem): Tone {
+  if (dismissal !== undefined) return 'neutral';
   return (kind === 'damage' || kind === 'worse') && isUnwatched !== true ? 'bad' : 'warn';
 }
 
@@ -28,7 +29,9 @@ export function renderRestrictedOpenProblems({ stored, nowMs }: WebUiViewData, p
 }
 
 function renderProblemList(problems: readonly MachineProblem[], nowMs: number): SafeHtml {
-  const cards = omitRepeatedProblems(problems).map((problem, _index, all) => renderCard(problem, nowMs, all.length === 1));
+  const cards = omitRepeatedProblems(problems).map((problem, _index, all) =>
+    renderCard(problem, nowMs, all.length === 1 && problem.dismissal === undefined),
+  );
   if (cards.length <= maxListedProblems) return markup`${cards}`;
   const rest = cards.slice(maxListedProblems - 1);
   return markup`${cards.slice(0, -rest.length)}<details class="fold"><summary>${rest.length} more problems</summary>${rest}</details>`;

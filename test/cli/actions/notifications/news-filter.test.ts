@@ -90,6 +90,7 @@ class Site {
       runsMoreThanWeekly: (name) => name === 'nightly',
       getTimes: () => ['daily 03:00'],
       asksForNotices: () => false,
+      isQuietenedByHold: () => Promise.resolve(false),
       recheck: (alert, keys) => Promise.resolve({ ...alert, label: `rechecked ${keys.join()}` }),
       ...this.options,
     });
@@ -383,7 +384,7 @@ test('leads a reminder with the problem that is due', async () => {
   await site.refresh(1);
   assert.deepEqual(
     site.last[0]?.plain?.map(({ headline }) => headline),
-    ['wiki has a broken package repository (reminder after 7 days)', 'wiki was not patched'],
+    ['wiki has a broken package repository (reminder after 7 days)', 'wiki was not patched', ''],
   );
 });
 

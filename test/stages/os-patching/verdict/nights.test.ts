@@ -91,7 +91,7 @@ test('does not call a service repaired while it keeps crashing, and keeps its ba
 });
 
 for (const more of [{}, bindMount])
-  for (const end of ['accepted', 'repaired'])
+  for (const end of ['accepted', 'dismissed', 'repaired'])
     test(`keeps the update and the ${more === bindMount ? 'backup' : 'snapshot'} of a doubtful guest until it is ${end}`, async () => {
       const { site, program, inside, onUpdate, remove, status, refresh, patchAgain, copies } = await createWiki(more);
       const { services } = inside;
@@ -99,7 +99,7 @@ for (const more of [{}, bindMount])
       await site.passNights();
       const [good = 'none'] = copies();
       assert.equal(inside.apt.installed.get('wiki'), '2');
-      assert.match(await status(), /may be broken.*service wiki.service no longer exists.*proxroll updates 110 --accept/);
+      assert.match(await status(), /may be broken.*service wiki.service no longer exists.*proxroll dismiss 110/);
       for (const name of ['a', 'b', 'c', 'd']) {
         assert.deepEqual(await refresh(), ['doubt']);
         await patchAgain(name);
@@ -110,7 +110,7 @@ for (const more of [{}, bindMount])
         ['warning'],
       );
       if (end === 'repaired') Object.assign(inside, { services, enabledServices: services });
-      else assert.equal((await program.calls(['updates', '110', '--accept'])).exit, 0);
+      else assert.equal((await program.calls(end === 'accepted' ? ['updates', '110', '--accept'] : ['dismiss', '110'])).exit, 0);
       assert.deepEqual(await refresh(), []);
       await patchAgain('e');
       assert.ok(!copies().includes(good));

@@ -1,0 +1,42 @@
+/** Words dismissals for the terminal, the web UI and reports. */
+import { formatDismissCommand, type DismissalNote } from '../../model/records/dismissal.ts';
+import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+
+export interface DismissalResult {
+  readonly machine: string;
+  /** False if there was nothing to dismiss, or to undo. */
+  readonly isChanged: boolean;
+  /** True if a doubt about its update has ended. */
+  readonly isAccepted?: true;
+  readonly problems: readonly MachineProblem[];
+}
+
+/** Returns a clause such as `dismissed by anna on 2026-04-09 10:00 UTC: the vendor patches it`. */
+export function describeDismissal({ by, reason, atMs, untilMs }: DismissalNote): string {
+  const until = untilMs === undefined ? '' : `, until ${formatDateTime(untilMs)}`;
+  return `dismissed${by === undefined ? '' : ` by ${by}`} on ${formatDateTime(atMs)}${until}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+export function describeDismissalResult(
+  { machine, isChanged, isAccepted, problems }: DismissalResult,
+  untilMs?: number,
+): readonly string[] {
+  if (!isChanged) return [`${machine} has nothing to dismiss.`];
+  const dismissed = omitRepeatedProblems(problems).filter(({ dismissal }) => dismissal !== undefined);
+  const end = untilMs === undefined ? 'until its cause changes' : `until ${formatDateTime(untilMs)}, unless its cause changes`;
+  const vmid = dismissed.find(({ kind, facts }) => kind === 'damage' && facts?.wayBack !== undefined)?.vmid;
+  return [
+    ...(isAccepted === true ? [`${machine} is accepted as it is. Its copy from before the update is no longer held.`] : []),
+    ...(dismissed.length === 0 ? [] : [`${machine} gets no reminder of this ${end}:`, ...dismissed.map(({ summary }) => `  - ${summary}`)]),
+    ...(vmid === undefined
+      ? []
+      : ['Its copy from before the damage stays. To give that up, run:', `    proxroll updates ${vmid} --accept`]),
+    'To undo the dismissal, run:',
+    `    ${formatDismissCommand([machine])} --undo`,
+  ];
+}
+
+export function describeUndoResult({ machine, isChanged }: DismissalResult): string {
+  return isChanged ? `${machine} is no longer dismissed.` : `${machine} was not dismissed.`;
+}
