@@ -38,7 +38,7 @@ export function simulateFind(process: SimProcess): number {
     const { installedAtMs, clockOffsetsAtInstallMs } = process.node.apt;
     for (const [name, atMs] of installedAtMs) {
       const stampMs = atMs + (clockOffsetsAtInstallMs.get(name) ?? 0);
-      if (asked.some((pattern) => pattern.test(`${name}.list`))) process.out(`${name}.list ${(stampMs / 1000).toFixed(10)}`);
+      if (asked.some((pattern) => pattern.test(`${name}.md5sums`))) process.out(`${name}.md5sums ${(stampMs / 1000).toFixed(10)}`);
     }
     return 0;
   }

@@ -147,18 +147,26 @@ export const rebootRequestingPackagesQuery: Query<readonly string[]> = rawQuery(
 export type PackageInstallTimes = Readonly<Record<string, number>>;
 
 /**
- * Returns when each package was last installed or upgraded. This is the change time of the package's file list, which dpkg rewrites
- * whenever it unpacks the package. Source: `man dpkg`, seen with 1.21.
+ * Returns when each package was last installed or upgraded. This is the change time of its checksum file, which dpkg writes whenever it
+ * unpacks the package. The file list would not do: it is also rewritten when another package restores a shared folder that was deleted,
+ * such as /usr/share/man. Source: `man dpkg`, seen with 1.21.
  */
 export function packageInstallTimesQuery(names: readonly string[]): Query<PackageInstallTimes> {
-  const lists = names.flatMap((name, index) => [...(index === 0 ? [] : ['-o']), '-name', `${name}.list`, '-o', '-name', `${name}:*.list`]);
-  const findArgs = ['-maxdepth', '1', '(', ...lists, ')', '-printf', '%f %C@\\n'];
+  const files = names.flatMap((name, index) => [
+    ...(index === 0 ? [] : ['-o']),
+    '-name',
+    `${name}.md5sums`,
+    '-o',
+    '-name',
+    `${name}:*.md5sums`,
+  ]);
+  const findArgs = ['-maxdepth', '1', '(', ...files, ')', '-printf', '%f %C@\\n'];
   return textQuery(readOnlyCommand(commandTimeoutsMs.dpkg, 'find', '/var/lib/dpkg/info', ...findArgs), (text, source) =>
     Object.fromEntries(
       nonEmptyLines(text).map((line) => {
         const [name, seconds] = matchOutputOrThrow(
           line,
-          /^([a-z0-9][a-z0-9.+-]*?)(?::[a-z0-9-]+)?\.list (\d+(?:\.\d+)?)$/,
+          /^([a-z0-9][a-z0-9.+-]*?)(?::[a-z0-9-]+)?\.md5sums (\d+(?:\.\d+)?)$/,
           'a list of files',
           source,
         );

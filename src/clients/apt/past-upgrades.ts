@@ -12,13 +12,15 @@ import { createUnparsableOutputError, nonEmptyLines, textQuery, type Query } fro
  * or a security suite is followed by `!`. The period is at least 26 hours, which reaches back to the previous daily refresh.
  *
  * The log may be missing or cut short. dpkg also rewrites a package's file list, so a package that has changed since the boot without a
- * line in the log is printed with `@` and the time in place of its old version.
+ * line in the log is printed with `@` and the time in place of its old version. Its checksums must be new too, because
+ * another package rewrites that list if it restores a shared folder.
  */
 export const pastUpgradesScript = `uptime=$(cut -d. -f1 /proc/uptime) || exit
 seconds=93600
 [ "$1" = day ] || seconds=$((uptime > seconds ? uptime : seconds))
 since=$(date -d "$seconds seconds ago" '+%F %T') || exit
-changed=$(find /var/lib/dpkg/info -name '*.list' -newermt "$((uptime < seconds ? uptime : seconds)) seconds ago" -printf 'changed %f %Ts\\n') || exit
+begin="$((uptime < seconds ? uptime : seconds)) seconds ago"
+changed=$(find /var/lib/dpkg/info -name '*.list' -newermt "$begin" -printf 'changed %f %Ts\\n' -o -name '*.md5sums' -newerct "$begin" -printf 'unpacked %f\\n') || exit
 {
   gzip -dcf /var/log/dpkg.log* 2>/dev/null
   printf '\\n%s\\n' "$changed"
@@ -27,7 +29,8 @@ changed=$(find /var/lib/dpkg/info -name '*.list' -newermt "$((uptime < seconds ?
   NF == 6 && ($3 == "upgrade" || $3 == "install") { sub(/:.*/, "", $4); logged[$4, $6] = 1 }
   NF == 6 && $3 == "upgrade" && $1 " " $2 >= since && $5 "" != $6 ""
   $1 == "changed" { sub(/(:.*)?[.]list$/, "", $2); changed[$2] = $3 }
-  $1 == "installed" && $2 in changed && !logged[$2, $3]++ { print 0, 0, "unlogged", $2, "@" changed[$2], $3 }' |
+  $1 == "unpacked" { sub(/(:.*)?[.]md5sums$/, "", $2); unpacked[$2] = 1 }
+  $1 == "installed" && $2 in changed && $2 in unpacked && !logged[$2, $3]++ { print 0, 0, "unlogged", $2, "@" changed[$2], $3 }' |
   sort | tail -n 1000 | while read -r day time action name from to; do
   printf '%s %s %s' "$name" "$from" "$to"
   file=/usr/share/doc/$name/changelog.Debian.gz

@@ -32,11 +32,15 @@ test('an upgrade is a fix if one of its own changelog entries names a CVE or a s
 test('a package that has changed since the boot is found without a line in the log', { skip: skipWithoutApt }, (context) => {
   const root = mkdtempSync(join(tmpdir(), 'proxroll-upgrades-test-'));
   context.after(() => rmSync(root, { recursive: true }));
-  writeFileSync(join(root, 'status'), formatStanzas(['fixed 1:2', 'later 3', 'old 2', 'new 2'], 'Status: install ok installed'));
-  for (const name of ['fixed', 'later', 'old', 'new']) {
+  writeFileSync(
+    join(root, 'status'),
+    formatStanzas(['fixed 1:2', 'later 3', 'old 2', 'new 2', 'bystander 2'], 'Status: install ok installed'),
+  );
+  for (const name of ['fixed', 'later', 'old', 'new', 'bystander']) {
     mkdirSync(join(root, name));
     writeFileSync(join(root, name, 'changelog.gz'), gzipSync('tool (2) trixie; urgency=low\n\n  * CVE-2026-1000\n'));
     writeFileSync(join(root, `${name}:amd64.list`), '');
+    if (name !== 'bystander') writeFileSync(join(root, `${name}:amd64.md5sums`), '');
     utimesSync(join(root, `${name}:amd64.list`), 0, name === 'old' ? 0 : 2_100_000_000);
   }
   const query = pastUpgradesQuery(true);

@@ -83,10 +83,13 @@ test('does not advise migrating a VM when there is no other node', () => {
 });
 
 test('lists installation times without the architecture suffix', () => {
-  assert.deepEqual(parsed(rebootRequiringPackageInstallTimesQuery, 'libc6:amd64.list 1763735000.1230000000\nsystemd.list 1763000000.0\n'), {
-    libc6: 1763735000.123,
-    systemd: 1763000000,
-  });
+  assert.deepEqual(
+    parsed(rebootRequiringPackageInstallTimesQuery, 'libc6:amd64.md5sums 1763735000.1230000000\nsystemd.md5sums 1763000000.0\n'),
+    {
+      libc6: 1763735000.123,
+      systemd: 1763000000,
+    },
+  );
   assertUnparsable(() => parsed(rebootRequiringPackageInstallTimesQuery, 'hello\n'), {
     command: rebootRequiringPackageInstallTimesQuery.command.argv.join(' '),
     field: /list of files/,
