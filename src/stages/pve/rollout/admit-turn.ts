@@ -5,7 +5,7 @@ import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
 import { addEffectsOfNodeSteps, admitNodeSteps, admitRevisedPlan, getAdmittedPlan } from '../../../engine/approval/admit-revision.ts';
 import { getHostShell, type RunContext } from '../../../engine/context/run-context.ts';
-import { getNodeBootId, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import {
   diffPackageSets,
   emptyPackageSet,
@@ -23,6 +23,9 @@ import type { RebootDecision } from '../plan/reboot/reboot-decision.ts';
 import { omitWithheldUpdates } from '../../../model/packages/withheld.ts';
 import type { Cause } from '../../../model/run/cause.ts';
 import { readTurn } from '../../../engine/turns/turn-state.ts';
+import { tryStartingOsdsUnlessRebooting } from '../steps/ceph/ceph-start-osds.ts';
+import { waitForNodeFacts } from '../steps/wait-for-checks.ts';
+import { hasBootedSinceStepStart } from './interrupted-boot.ts';
 
 /** Admits the plan that is made for a node when its turn begins. */
 export async function admitNodePlan(fresh: NodePlan, cluster: ClusterState, context: RunContext): Promise<void> {
@@ -110,13 +113,18 @@ export async function admitRebootSteps(node: string, steps: readonly Step[], clu
  * upgrade or reboot has happened, the remaining steps only restore service, and nothing may hold them up.
  */
 export async function admitResumedSteps(node: string, { steps }: PlannedStepGroup, context: RunContext): Promise<void> {
-  const cluster = context.getClusterState();
   const main = steps.find(({ kind }) => kind === 'upgrade' || kind === 'reboot');
-  const state = main && context.state().steps.get(main.id);
-  if (state === undefined || state.status === 'done') return;
-  const hasRebooted =
-    state.step.kind === 'reboot' && state.status === 'in-flight' && state.remembered['bootId'] !== getNodeBootId(cluster, node);
-  if (!hasRebooted) await admitNodeSteps(node, steps, cluster, context);
+  if (main === undefined || (context.state().steps.get(main.id)?.status ?? 'done') === 'done') return;
+  let cluster = context.getClusterState();
+  if (main.kind === 'reboot') {
+    if (hasBootedSinceStepStart(main, cluster, context) === undefined) {
+      // The wait may pause the run, which must not leave OSDs stopped.
+      await tryStartingOsdsUnlessRebooting(node, context);
+      cluster = await waitForNodeFacts(node, context);
+    }
+    if (hasBootedSinceStepStart(main, cluster, context) === true) return;
+  }
+  await admitNodeSteps(node, steps, cluster, context);
 }
 
 export function admitCephRestarts(restarts: readonly RestartCephStep[], context: RunContext): Promise<void> {

@@ -3,7 +3,7 @@
  * an administrator or at boot after a power failure. A pause also removes the node's reboot alert timers, which must be set again.
  */
 import { upgradeUnitName } from '../../../clients/linux/systemd/unit-names.ts';
-import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type Step, type StepKind } from '../../../model/plan/step.ts';
 import { planStepsToRepeatOnResume } from '../plan/node-steps.ts';
 import {
@@ -15,6 +15,7 @@ import {
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import { waitForIdleHaManager, freshClusterStateMaxAgeMs, waitForNodeFacts, waitForOtherNodesOnline } from '../steps/wait-for-checks.ts';
 import { planOsdStartOnResume, tryStartingOsdsUnlessRebooting } from '../steps/ceph/ceph-start-osds.ts';
+import { hasBootedSinceStepStart } from './interrupted-boot.ts';
 import { recordPartialUpgrade } from './admit-turn.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedStepGroup } from '../../../engine/journal/run-state.ts';
@@ -40,7 +41,7 @@ export async function drainAgainBeforeUpgrade(
   if (upgrade === undefined || isStepDone(upgrade, context) || (drain !== undefined && !isStepDone(drain, context))) return;
   const cluster = await waitForNodeFacts(node, context, freshClusterStateMaxAgeMs);
   if (listOwnUnits(node, cluster).some((unit) => unit.startsWith(upgradeUnitName(context.state().run)))) return;
-  const booted = hasBootedSinceStepStart(upgrade, cluster, context);
+  const booted = hasBootedSinceStepStart(upgrade, cluster, context) === true;
   if (booted && !afterPause) return;
   // An upgrade that has not begun checks the votes itself.
   if (context.state().steps.get(upgrade.id)?.status === 'in-flight') await waitForOtherNodesOnline(node, cluster, context);
@@ -64,7 +65,7 @@ export async function drainAgainBeforeReboot(node: string, after: PlannedStepGro
   // pause the run.
   await tryStartingOsdsUnlessRebooting(node, context);
   const cluster = await waitForNodeFacts(node, context);
-  if (hasBootedSinceStepStart(reboot, cluster, context)) return;
+  if (hasBootedSinceStepStart(reboot, cluster, context) === true) return;
   const startOsds = await planOsdStartOnResume(node, context);
   await executeRepeatedSteps(node, [...startOsds, ...planRepeatedDrain(node, cluster, after, context)], context);
 }
@@ -140,13 +141,6 @@ function buildRepeatedUpgradeStep(upgrade: Step, context: RunContext): Step {
   const state = context.state().steps.get(upgrade.id);
   const whole = state?.status === 'in-flight' && state.remembered['whole'] === true;
   return upgrade.kind === 'upgrade' && whole ? { ...upgrade, wholeBefore: true } : upgrade;
-}
-
-function hasBootedSinceStepStart(step: Step, cluster: ClusterState, context: RunContext): boolean {
-  const state = context.state().steps.get(step.id);
-  // Old journals have no boot ID for an upgrade step.
-  const bootId = state?.status === 'in-flight' ? state.remembered['bootId'] : undefined;
-  return bootId !== undefined && bootId !== getNodeBootId(cluster, step.node);
 }
 
 function findStepOfKind(wave: PlannedStepGroup, kind: StepKind): Step | undefined {
