@@ -176,6 +176,8 @@ export class BootSimulator {
     for (const guest of due) {
       world.timers.after(waitMs, () => {
         if (node.bootId !== bootId || node.power !== 'up' || guest.node !== node.name || !world.corosync.quorate(node)) return;
+        // `qm start` resumes a hibernated VM.
+        if (guest.lock === 'suspended') guest.lock = undefined;
         if (guest.lock === undefined) void world.guests.start(guest, node);
       });
       // pve-guests waits for the guest's `startup: up=` delay before it starts the next guest. The default is three seconds for a VM and

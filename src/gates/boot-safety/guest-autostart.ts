@@ -57,6 +57,7 @@ export function listUnwantedStarts(node: string, cluster: ClusterState, stoppedB
 
 export function describeStoppedAutostartGuests(node: string, cluster: ClusterState, isRollback: boolean): readonly string[] {
   const stopped = listStoppedAutostartGuests(node, cluster).filter(({ lock }) => lock === undefined);
+  const hibernated = listStoppedAutostartGuests(node, cluster).filter(({ lock }) => lock === 'suspended');
   const byRun = stopped.filter(({ vmid }) => cluster.openShutdownVmids?.includes(vmid) === true);
   const kept = stopped.filter((guest) => !byRun.includes(guest));
   const describe = (some: readonly GuestFacts[], format: (titles: string) => string): readonly string[] =>
@@ -68,6 +69,7 @@ export function describeStoppedAutostartGuests(node: string, cluster: ClusterSta
         : `${titles} ${kept.length === 1 ? 'stays' : 'stay'} stopped: "Start at boot" is off during the reboot`,
     ),
     ...describe(byRun, (titles) => `the reboot starts ${titles}, which an earlier run has shut down`),
+    ...describe(hibernated, (titles) => `the reboot wakes ${titles}, because "Start at boot" cannot be turned off during hibernation`),
   ];
 }
 

@@ -66,6 +66,12 @@ test('accepts a locked guest that is meant to start, or whose backup still runs'
   assert.deepEqual(listUnwantedStarts('pve1', { ...cluster, tasks }, []), []);
 });
 
+test('says that a reboot wakes a hibernated VM', () => {
+  assert.deepEqual(describeStoppedAutostartGuests('pve1', clusterState({ guests: [{ ...locked, lock: 'suspended' }] }), false), [
+    'the reboot wakes vm 101, because "Start at boot" cannot be turned off during hibernation',
+  ]);
+});
+
 test('says which stopped guests a reboot starts', () => {
   const cluster = clusterState({ guests: [locked, stopped(102), stopped(103), stopped(104, { configFacts: { onBoot: false } })] });
   assert.deepEqual(describeStoppedAutostartGuests('pve1', cluster, false), [

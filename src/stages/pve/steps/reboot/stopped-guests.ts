@@ -15,7 +15,8 @@ import { findGuestChange } from '../../guest-decisions/guest-state.ts';
 
 export interface StoppedGuest {
   readonly guest: GuestFacts;
-  readonly hasBackupLock: boolean;
+  /** A lock that keeps its options from being changed, but not the boot from starting it. */
+  readonly lock: 'backup' | 'suspended' | undefined;
   readonly hasRunDuringTurn: boolean;
   readonly cause: StopCause;
 }
@@ -30,8 +31,10 @@ export async function readStoppedGuests(node: string, { guests }: ClusterState, 
     const isLeft = guest.ha === undefined && findGuestChange(run, vmid)?.kind === 'guest-left';
     if (guest.node !== node || !(startsAtBoot(guest) || isLeft) || isHandledByRun(guest, run)) continue;
     const state = await readGuestState(node, vmid, kind, context);
-    // A boot removes the lock of a backup. Any other lock keeps the guest from starting.
-    if (state.kind !== 'here' || state.status.kind !== 'stopped' || (state.lock ?? 'backup') !== 'backup') continue;
+    if (state.kind !== 'here' || state.status.kind !== 'stopped') continue;
+    // A boot removes the lock of a backup, and resumes a hibernated VM. Any other lock keeps the guest from starting.
+    const { lock } = state;
+    if (lock !== undefined && lock !== 'backup' && lock !== 'suspended') continue;
     const hasRunDuringTurn = isLeft || isInBaseline(guest, run);
     if (hasRunDuringTurn || isDamageUnknown) tasks ??= await readPowerTasksSinceBoot(node, context);
     const cause = findStopCause({
@@ -40,7 +43,7 @@ export async function readStoppedGuests(node: string, { guests }: ClusterState, 
       hasOpenShutdown: (await readRecordBeforeRun(formatGuestTitle(guest), context))?.ignoredShutdown !== undefined,
       lastRequest: tasks?.known === true ? (tasks.value.filter((task) => task.vmid === vmid).at(-1)?.request ?? 'none') : 'unknown',
     });
-    stopped.push({ guest, hasBackupLock: state.lock === 'backup', hasRunDuringTurn, cause });
+    stopped.push({ guest, lock, hasRunDuringTurn, cause });
   }
   return stopped;
 }

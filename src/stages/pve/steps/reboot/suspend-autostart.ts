@@ -39,17 +39,19 @@ const startReasons = {
   'possible-failure': 'no task shows that somebody stopped it, so it may have failed',
 } as const;
 
+const lockObstacles = { backup: 'a backup has left it locked', suspended: 'it is hibernated' } as const;
+
 /** Returns true if there was a guest to change, which takes long enough to make earlier answers stale. */
 export async function suspendAutostart(node: string, cluster: ClusterState, context: RunContext): Promise<boolean> {
   // Without quorum, no option can be changed.
   if (isRepairedOutsideCluster(cluster, node, context.state().rollback)) return false;
   await retractWarningsOfStart(node, cluster, context);
   const guests: GuestFacts[] = [];
-  for (const { guest, cause, hasBackupLock, hasRunDuringTurn } of await readStoppedGuests(node, cluster, context)) {
+  for (const { guest, cause, lock, hasRunDuringTurn } of await readStoppedGuests(node, cluster, context)) {
     if (cause === 'owner' && hasRunDuringTurn) await acceptStop(guest, context);
     if (!startsAtBoot(guest)) continue;
     if (cause !== 'owner') await context.record(buildStartWarning(guest, startReasons[cause]));
-    else if (hasBackupLock) await warnOfUnwantedStart(guest, 'a backup has left it locked', context);
+    else if (lock !== undefined) await warnOfUnwantedStart(guest, lockObstacles[lock], context);
     else guests.push(guest);
   }
   if (guests.length === 0) return false;

@@ -11,8 +11,8 @@ import { addTask, createSite, dhcp, left, leftChange, planRejoin, type SiteOptio
 async function describeStops(harness: EngineHarness, cluster = harness.context.getClusterState()): Promise<string> {
   return (await harness.drive(readStoppedGuests('pve2', cluster, harness.context)))
     .map(
-      ({ guest, cause, hasRunDuringTurn, hasBackupLock }) =>
-        `${guest.vmid} ${cause}${hasRunDuringTurn ? ', has run' : ''}${hasBackupLock ? ', locked' : ''}`,
+      ({ guest, cause, hasRunDuringTurn, lock }) =>
+        `${guest.vmid} ${cause}${hasRunDuringTurn ? ', has run' : ''}${lock === 'backup' ? ', locked' : ''}`,
     )
     .join('; ');
 }

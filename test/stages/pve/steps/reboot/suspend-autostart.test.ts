@@ -53,6 +53,7 @@ const unwantedStarts: readonly (readonly [SiteOptions, string])[] = [
   [{ hasOpenShutdown: true }, 'it was an earlier run that shut it down'],
   [{ events: [planRejoin([110])] }, 'no task shows that somebody stopped it, so it may have failed'],
   [{ guestYaml: 'lock: backup' }, '"Start at boot" could not be turned off (a backup has left it locked)'],
+  [{ guestYaml: 'lock: suspended' }, '"Start at boot" could not be turned off (it is hibernated)'],
 ];
 for (const [options, reason] of unwantedStarts)
   test(`lets the reboot start a guest, with a warning, because ${reason}`, async () => {
