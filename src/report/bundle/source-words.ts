@@ -168,51 +168,51 @@ ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-retu
 ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling
 handover handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted
 hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health
-health_err health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated hidden
-high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed
-hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias
-hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http http_code
-httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified identify
-identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter
-implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive inactiveexittimestamp include
-include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes indextargets indirect info
-information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease
-insecure inside inspect inspected inspection inst install installation installed installed.find installed.includes installed.known
-installed.value installed_version installedpackagesquery installing installs installtime instead instructions int intel
-intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
-interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active
-is-failed is-system-running is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated
-isownreboot isrefreshfailure isroutine issue issued issuer issues it item items iterations its itself j job job-failed job_name
-jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled journals json judged judging just jvm k
-k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeping keeps keepsrunning kept kept-back kept-snapshot kernel
-kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial
-kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value
-kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings
-keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts knownvalue knows
-kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large large_omap_objects larger largest last
-last-check last-copy last-start.json last-update lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all
-ldb le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-out left-to-ha leftover leftovers
-legacy length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted
-lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib
-limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines
-lines.indexof lines.slice linger link linkaddresses linked links linstor linux linux-headers linux-image linux-image-amd64 list
-list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels
-listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration live-migration-capable ll
-lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot
-loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm local_network localhost localnet locate
-located lock lock-before-boot lock.lost lockdown locked locked-out locks lockwait log log-read logfiles logged logger logging
-logicalreferenced login loginctl logins loglevelmax logout logs lone long long-term longer longest longoffset look looks loop
-loopback lose loses loses-quorum lost lost-after-command lost-race lost-start lost_agent_lock lower lower_up lowered lrm
-lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc
-lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine
-machine-hold machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror main
-mainpid maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority
-make makecache makes makestep making man manage managed management manager manager_status managers manages manual manual-restart
-manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb
-mariadb-server mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
+health_err health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated
+hibernation hidden high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result
+hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
+hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http
+http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified
+identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
+images.filter implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive
+inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
+indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd
+input input-data inrelease insecure inside inspect inspected inspection inst install installation installed installed.find
+installed.includes installed.known installed.value installed_version installedpackagesquery installing installs installtime
+instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret
+interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip
+ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub
+iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued issuer issues it item items iterations its
+itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled
+journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeping keeps
+keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinned
+kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage
+kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools
+key keyid keylocation keyout keyring keyrings keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know
+known known_hosts knownvalue knows kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large
+large_omap_objects larger largest last last-check last-copy last-start.json last-update lasted lasting lasts late later later-run
+latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left
+left-out left-to-ha leftover leftovers legacy length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod
+libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms
+limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent
+line line.trim lines lines.indexof lines.slice linger link linkaddresses linked links linstor linux linux-headers linux-image
+linux-image-amd64 list list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers
+listadminselectedkernels listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration
+live-migration-capable ll lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind
+loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm
+local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked locked-out locks lockwait log
+log-read logfiles logged logger logging logicalreferenced login loginctl logins loglevelmax logout logs lone long long-term longer
+longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command lost-race lost-start lost_agent_lock
+lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks luksdump lvcreate lvextend lvm lvmconfig lvmthin
+lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test
+mac machine machine-hold machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror
+main mainpid maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major
+majority make makecache makes makestep making man manage managed management manager manager_status managers manages manual
+manual-restart manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps
+mariadb mariadb-server mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
 max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart
-mayhaveendedearlier mb md5 md5sum mdb mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means
-meant meantime meanwhile media meet meets memavailable member members membership memory memory_reserve_percent memorybytes
+mayhaveendedearlier mb md5 md5sum md5sums mdb mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean
+means meant meantime meanwhile media meet meets memavailable member members membership memory memory_reserve_percent memorybytes
 memtotal menu merge mergedconfig mergerfs mess message message_id messages meta metadata metadataprofile method metrics
 metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown
 migrate-with-disks migrated migrates migrating migration migrations milliseconds min min_mon_release min_size mindepth minor mins
@@ -224,7 +224,7 @@ multipath multipathd must muted mv my n n1 naccept name name-server name.key nam
 narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices needless needrestart needrestart-ver needs
 needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net net_id net_setup_link netstat
 network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel new_kernel
-new_kernel_series_days new_vmid newer newer-snapshots newermt newest newest-on-zfs newkey newly next next-boot next-run
+new_kernel_series_days new_vmid newer newer-snapshots newerct newermt newest newest-on-zfs newkey newly next next-boot next-run
 next-schedule next_entry nextelapseusecrealtime nf nfc nfs nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run
 no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
 no-options no-pager no-quorum no-refresh no-release-info no-remove no-return no-save no-space no-subscription no-trial
@@ -380,9 +380,9 @@ verify verifying version version.rejected version_codename version_id versions v
 visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vma vmgenid vmid vmids vmlist vms vnc
 vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump
 vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting
-waits waived wake-at wake-server wal want wanted wantedby wants warn warned warning warning..warning warnings warns was watch
-watchdog watched watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week weekly
-weeks went went-down were wg what when when-needed when-rebooting whenever where whereas whether which whichever while
+waits waived wake-at wake-server wakes wal want wanted wantedby wants warn warned warning warning..warning warnings warns was
+watch watchdog watched watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week
+weekly weeks went went-down were wg what when when-needed when-rebooting whenever where whereas whether which whichever while
 white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
 with-colons with-its-node with-local-disks with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw
 withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words words.push work
