@@ -10,6 +10,7 @@ import { createPlainLogView } from '../output/live-view.ts';
 import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
 import { buildStepDurationStats } from '../../report/estimates/step-durations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
+import { listClosedWindowFindings } from '../../engine/time-budget/time-left.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import { showRunProgressUntilEnd } from '../output/watch-run.ts';
 import {
@@ -169,7 +170,15 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     onRefresh: (machines) => session.printNotice(formatPackageListRefreshNotice(machines)),
   });
   const earlier = await actions.readEarlierRuns('');
-  const preview = await predictWhetherRunMayStart(session, actions, toTrigger(options), planned);
+  // Advice is typed at any hour, so a person who is asked anyway may leave the windows. The plan keeps its other waits, unlike with --now.
+  const asksToLeaveWindows = !yes && now !== true && listClosedWindowFindings(await session.config(), environment.clock.now()).length > 0;
+  const ignoreWindows = asksToLeaveWindows ? true : now;
+  const preview = await predictWhetherRunMayStart(
+    session,
+    actions,
+    { ...toTrigger(options), ...omitUndefined({ ignoreWindows }) },
+    planned,
+  );
   const { plan } = planned;
   const { findings } = preview.kind === 'blocked' ? preview : planned;
   if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, options);
@@ -186,7 +195,8 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
     throw await buildPlanChangedError(actions, preview.requested, plan, session.buildRunRequest(node), true);
   }
   for (const notice of describeAcceptancesOrThrow(accept ?? [], listAcceptableFindings(findings))) session.printNotice(notice);
-  if (!yes && (isEmptyPlan(plan) || !(await session.confirm('Start this run?')))) {
+  const question = asksToLeaveWindows ? 'No maintenance window is open. Start this run anyway?' : 'Start this run?';
+  if (!yes && (isEmptyPlan(plan) || !(await session.confirm(question)))) {
     session.printNotice('Nothing was started.');
     return;
   }
@@ -196,7 +206,7 @@ async function startAndFollow(session: CliSession, options: RunOptions): Promise
   const confirmed = yes ? approved : computePlanDigest(plan);
   await actions.startService({
     nodes: node,
-    ...omitUndefined({ plan: confirmed, ignoreWindows: now, reason: options.reason, refreshed: planned.refreshed }),
+    ...omitUndefined({ plan: confirmed, ignoreWindows, reason: options.reason, refreshed: planned.refreshed }),
   });
   session.exit = await showRunProgressUntilEnd(session, actions, environment.err, json === true);
 }
