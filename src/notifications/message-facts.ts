@@ -97,7 +97,8 @@ export function addNotificationLinks(message: NotificationMessage, web: string |
   if (web === undefined) return withReport;
   const links = [
     ...(page === undefined ? [] : [page]),
-    ...(code === undefined ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
+    // The entry of an exit code covers many problems, and may contradict the message's own advice.
+    ...(code === undefined || /^\d$/.test(code) ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
     // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
     ...(run === undefined ? [] : [{ label: `Shell on ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];
