@@ -2,6 +2,7 @@
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
+import { adviseApproval } from '../gates/approval/approval-coverage.ts';
 import { computePlanDigest } from '../model/plan/plan-digest.ts';
 import { isEmptyPlan, isSkippedAsUpToDate, type MachinePlan, type Plan } from '../model/plan/plan.ts';
 import { listPlannedInterruptions, type PlannedInterruption } from '../model/plan/planned-interruptions.ts';
@@ -34,7 +35,7 @@ import { isSecurityUpdate, type WithholdingCause } from '../model/packages/packa
 import { fromLocalTime, getLocalDay } from '../model/time/time-zone.ts';
 import { formatWorkload, endedWorkloadsLabel, formatEndedWorkloads } from '../model/health/workload.ts';
 import { backupJobsLabel, formatBackupJob } from '../model/guests/backup-job.ts';
-import { type RichText, cmd, joinText, rich } from '../model/text/rich-text.ts';
+import { cmd, joinText, rich } from '../model/text/rich-text.ts';
 import { describeSuspectUpdates } from '../model/packages/suspect-update.ts';
 import { restartRiskCheck } from '../model/restart-facts/restart-risks.ts';
 import { capitalize } from '../model/text/sentences.ts';
@@ -127,8 +128,8 @@ export function buildUpcomingRunNotification(
       rich`${start}; to skip it, run: ${skip[1]}`,
     ),
   ];
-  const askForApproval = (reason: string, command: RichText): readonly Paragraph[] => [
-    buildParagraph('important', `Patching on ${when} needs your approval`, [reason], rich`to approve it, run: ${command}`),
+  const askForApproval = (reason: string): readonly Paragraph[] => [
+    buildParagraph('important', `Patching on ${when} needs your approval`, [reason], adviseApproval(plan)),
     ...obstacles,
   ];
   const order = describeOrder(plan, earlier);
@@ -139,7 +140,7 @@ export function buildUpcomingRunNotification(
       outcome: `new approval needed before ${when}: none of the pending updates is approved`,
       text: '',
       code: 'approval',
-      ...toContent(askForApproval('none of the pending updates is approved', describeApprovalOfCurrentPlan(plan)[1]), [
+      ...toContent(askForApproval('none of the pending updates is approved'), [
         ...listApprovalFacts(plan),
         describeApprovalOfCurrentPlan(plan),
       ]),
@@ -205,6 +206,7 @@ export function buildUpcomingRunNotification(
       text: `This plan was ${approved}.`,
       ...buildContent(announce(`this plan was ${approved}`), []),
     };
+  // A program behind a webhook answers at once, so it gets the digest of the plan that it has been shown.
   const approve: NameValuePair = isPartialPlan(plan)
     ? describeApprovalOfCurrentPlan(plan)
     : ['to approve it', cmd`proxroll approve ${computePlanDigest(plan)}`];
@@ -216,7 +218,7 @@ export function buildUpcomingRunNotification(
     outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
     text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
-    ...buildContent(askForApproval(reason, approve[1]), [order], [approve]),
+    ...buildContent(askForApproval(reason), [order], [approve]),
   };
 }
 

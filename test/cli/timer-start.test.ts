@@ -229,13 +229,12 @@ test('shows a refused start in status until a run begins', async () => {
   await service.runs();
   assert.match(
     oneLine((await service.calls(['status'])).out),
-    /The start by the timer on 2026-03-01 04:00 was refused.*no plan is approved for the timer.*proxroll approve [0-9a-f]{12}/,
+    /The start by the timer on 2026-03-01 04:00 was refused.*no plan is approved for the timer.*the current plan: proxroll approve/,
   );
   const { phase, lastStart } = await readStatus(service);
   assert.deepEqual([phase, lastStart?.state, lastStart?.trigger, lastStart?.findings[0]?.check], ['none', 'refused', 'timer', 'approval']);
 
-  const [, digest = ''] = /proxroll approve (\w+)/.exec(service.log) ?? [];
-  await service.calls(['approve', digest]);
+  await service.calls(['approve', '--yes']);
   await service.runs();
   assert.equal((await readStatus(service)).lastStart, undefined);
 

@@ -57,7 +57,7 @@ async function type(program: SimulatedProgram, argv: readonly string[]): Promise
     await program.runs();
     return program.log;
   }
-  const { out, err } = await program.calls(isStart ? [...argv, '--yes'] : argv);
+  const { out, err } = await program.calls(isStart || argv[0] === 'approve' ? [...argv, '--yes'] : argv);
   await program.ends();
   return `${out} ${err} ${program.log}`.replaceAll(/\s+/g, ' ');
 }

@@ -33,7 +33,7 @@ const lockedNode = { nodes: { pve2: { unlocked: ['luks data'] } } };
 const pair = { world: 'two-nodes' };
 
 export const waysForward: Readonly<Record<ProblemCode, WayForward>> = {
-  approval: [{ scenario: { trigger: 'timer', config: { timer: 'approved-plans' } }, commands: [/proxroll approve [0-9a-f]{12}/] }],
+  approval: [{ scenario: { trigger: 'timer', config: { timer: 'approved-plans' } }, commands: [/proxroll approve/] }],
   'config-names': { repair: 'Correct the name' },
   schedule: { repair: 'Wait for the next attempt' },
   lock: { repair: 'Wait for that run to finish' },

@@ -1,6 +1,6 @@
 /** Ends a turn whose guest is gone, or cannot be backed up or spared, as a skip. That says nothing about the update, so it is no failure. */
 import { getStepStageName, type MachineStep } from '../../model/plan/step.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import { PauseError, toPauseReason } from '../../model/run/pause.ts';
 import { warnAboutFailedHooks } from '../hooks/run-hooks.ts';
 import type { RunContext } from '../context/run-context.ts';
@@ -12,7 +12,6 @@ import type { StepCrashRecoveryData } from '../../model/run/event.ts';
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isGuestGoneAfterPause } from '../context/deleted-guests.ts';
 import { toNoteFields, type Cause } from '../../model/run/cause.ts';
-import { cmd } from '../../model/text/rich-text.ts';
 
 /** The guest has not been changed, and the run goes on without it. */
 export class GuestSkippedError extends PauseError {}
@@ -22,7 +21,7 @@ export async function executeTurnStep(step: MachineStep, context: RunContext, re
   try {
     await executeStep(step, context, undefined, remembered);
   } catch (error) {
-    if (error instanceof GuestSkippedError) await endSkippedTurn(step, describeSkip(error, context), context);
+    if (error instanceof GuestSkippedError) await endSkippedTurn(step, describeSkip(step.node, error, context), context);
     else await handleMachineFailure(step, toMachineFailure(step.node, error, context), context);
   }
 }
@@ -38,8 +37,8 @@ export async function skipDeletedGuests(turns: readonly MachinePlan[], context: 
       await endSkippedTurn(step, { code: 'turn.skipped', headline: 'the guest has been deleted' }, context);
 }
 
-function describeSkip({ code, draft }: GuestSkippedError, context: RunContext): Cause {
-  const { headline, evidence, advice } = toPauseReason(draft, cmd`proxroll ${formatCommandWithScope('run', context.state())}`);
+function describeSkip(machine: string, { code, draft }: GuestSkippedError, context: RunContext): Cause {
+  const { headline, evidence, advice } = toPauseReason(draft, formatMachineRetryCommand(machine, context.state()));
   return { code, headline, evidence, advice };
 }
 

@@ -3,11 +3,11 @@ import { wasDamagedBefore } from '../../gates/failure-limits/failed-updates.ts';
 import { describeSuspectRestart, listHeldSuspects, toSuspicions, type Suspicion } from '../../gates/failure-limits/suspect-versions.ts';
 import { describeSuspectUpdates, getVersionKey, type SuspectUpdate } from '../../model/packages/suspect-update.ts';
 import { hasAutomaticRollback, type MachinePlan } from '../../model/plan/plan.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
+import { rich } from '../../model/text/rich-text.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findWave } from '../journal/turn-waves.ts';
 import { findBlamedVersions, listPasses } from '../records/harmful-update.ts';
@@ -22,7 +22,7 @@ export function findSuspectUpdateCause(turn: MachinePlan, records: readonly Mach
   return {
     code: 'turn.skipped',
     headline: `it has no automatic rollback, and ${describeSuspectUpdates(suspects).join(', and ')}`,
-    advice: rich`to install its other updates before the next run: ${cmd`proxroll ${formatCommandWithScope('run', state)}`}`,
+    advice: rich`to install its other updates before the next run: ${formatMachineRetryCommand(turn.node, state)}`,
   };
 }
 

@@ -28,7 +28,7 @@ import {
   listTurnSteps,
 } from '../turns/turn-progress.ts';
 import { getMachinePatchSteps } from '../turns/turn-steps.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import { getInstalledPackages, getRestartStatus, withAddedPackages, hasRollbackBegun } from '../turns/machine-changes.ts';
 import { recordPartialResult } from '../steps/partial-result.ts';
 import { listPendingRestartNotes } from './late-restart.ts';
@@ -112,7 +112,7 @@ export function isMachineFinishedOrSkipped(machine: string, context: RunContext)
  */
 export async function handleMachineFailure(step: MachineStep, error: PauseError, context: RunContext): Promise<void> {
   const hostFault = await findHostFault(step, context);
-  const reason = hostFault === undefined ? toFailureReason(error, context) : toHostFaultReason(step, error, hostFault, context);
+  const reason = hostFault === undefined ? toFailureReason(step.node, error, context) : toHostFaultReason(step, error, hostFault, context);
   const failure = { code: error.code, reason, isHostFault: hostFault !== undefined };
   const effect = judgeFailedRestart(step, error, context);
   if (effect !== undefined) await context.record({ type: 'step.abandoned', step: step.id, effect });
@@ -148,7 +148,7 @@ async function findHostFault(step: MachineStep, context: RunContext): Promise<Po
 
 /** The fault of the host comes first, because it also affects other guests, and nothing can be repaired while it lasts. */
 function toHostFaultReason(step: MachineStep, error: PauseError, { why, remedy }: PoolFault, context: RunContext): PauseReason {
-  const { headline, evidence, advice } = toFailureReason(error, context);
+  const { headline, evidence, advice } = toFailureReason(step.node, error, context);
   return {
     headline: `${why}, which is no fault of the update: ${headline}`,
     evidence,
@@ -181,14 +181,14 @@ function judgeFailedRestart(step: MachineStep, { code }: PauseError, context: Ru
 }
 
 /** The advice names `proxroll run` instead of `proxroll resume`, because this run continues and only a new run retries the machine. */
-function toFailureReason({ draft }: PauseError, context: RunContext): PauseReason {
-  return toPauseReason(draft, formatRetryCommand(context));
+function toFailureReason(machine: string, { draft }: PauseError, context: RunContext): PauseReason {
+  return toPauseReason(draft, formatRetryCommand(machine, context));
 }
 
-function formatRetryCommand(context: RunContext): RichText {
+function formatRetryCommand(machine: string, context: RunContext): RichText {
   const { guestRollback } = context.state();
   if (guestRollback !== undefined) return formatGuestRollbackCommand(toGuestRollbackRequest(guestRollback));
-  return cmd`proxroll ${formatCommandWithScope('run', context.state())}`;
+  return formatMachineRetryCommand(machine, context.state());
 }
 
 /** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
@@ -212,7 +212,7 @@ export async function executeUndoSteps(machine: string, context: RunContext): Pr
       await executeStep(step, ignoringPause(context));
     } catch (error) {
       const failure = toMachineFailure(machine, error, context);
-      const reason = toFailureReason(failure, context);
+      const reason = toFailureReason(machine, failure, context);
       const conclusion = await concludeFailure(step, failure.code, context);
       const undoFailure = describeFailedUndoStep(step, toCause(failure.code, reason), undone, context);
       const all = [why, ...undoFailure, ...conclusion.notes, ...(await listFailureNotes(step, context))];
@@ -238,7 +238,7 @@ async function endRequestedRollback(last: MachineStep, { notes }: FailureConclus
   const { node } = last;
   if (!isRolledBackToSnapshot(last, context.state())) {
     const headline = 'it was started in the middle of its rollback, and may still have the update';
-    const unseen: Cause = { code: 'turn.interrupted', headline, advice: formatRetryCommand(context) };
+    const unseen: Cause = { code: 'turn.interrupted', headline, advice: formatRetryCommand(node, context) };
     return endFailedTurn(last, { notes: [unseen, ...notes] }, context);
   }
   // The notes say how to retrieve the discarded data. As notes of the turn, they would count as remaining work.

@@ -14,7 +14,7 @@ import {
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { PauseError } from '../../model/run/pause.ts';
 import type { ApprovalRecord } from '../../model/run/audit.ts';
-import { computePlanDigest, referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
+import { referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
 import type { Plan } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { maskRepositoryPaths } from '../../model/packages/repository-paths.ts';
@@ -126,7 +126,7 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
   const restart =
     guestRollback !== undefined
       ? rich`then: ${formatGuestRollbackCommand(toGuestRollbackRequest(guestRollback))}`
-      : rich`review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`;
+      : rich`then review and confirm the new plan: ${formatProxrollCommand('run', request)}`;
   return new PauseError('plan.moved', {
     headline: `the cluster has changed since plan ${requested} was approved`,
     evidence: await describeChangesSinceApproval(runtime.ports.store, requested, plan),

@@ -3,7 +3,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate } from '../../model/packages/package-set.ts';
 import { listLeftOutUpdates, withholdingTexts } from '../../model/rejected-versions/rejection-text.ts';
 import { getNoUpgradeSkipReason, isSkippedAsUpToDate } from '../../model/plan/plan.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
+import { formatMachineRetryCommand } from '../turns/retry-command.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import { addUnfinishedWork, addUnverifiedTurn, type UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { findNodeLimit } from '../../model/run/node-limit.ts';
@@ -26,7 +26,7 @@ import { listSkipCauses } from '../../model/plan/skip-causes.ts';
 import { listProblemCauses } from '../../model/health/health.ts';
 import { isMachineStep, getStepStageName } from '../../model/plan/step.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
-import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { rich, type RichText } from '../../model/text/rich-text.ts';
 import { formatDoubtAdvice } from '../../model/records/open-problems.ts';
 import { listCopiesHeldForDamage } from '../../model/copies/held-copies.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
@@ -226,7 +226,7 @@ function describeTurn(
   record: MachineRecord,
   state: RunState,
 ): { readonly fault: Omit<UnfinishedWork, 'work' | 'result'>; readonly advised: MachineRecord } {
-  const retry = cmd`proxroll ${formatCommandWithScope('run', state)}`;
+  const retry = formatMachineRetryCommand(record.title, state);
   const { copies, ...texts } = divideNotes(
     notes,
     remedy ?? rich`fix that, then: ${retry}`,

@@ -16,14 +16,11 @@ import type { Config } from '../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import type { ClusterHold } from '../../model/holds-and-freezes/holds-and-freezes.ts';
 import { describePauseWaitCondition, type PauseCode } from '../../model/run/pause.ts';
-import { describePlanDifferences, computePlanDigest, limitPlanToReference, referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
+import { describePlanDifferences, limitPlanToReference, referenceMatchesPlan } from '../../model/plan/plan-digest.ts';
 import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../../model/maintenance-windows/maintenance-window.ts';
 import type { RollbackRequest } from '../../model/run/rollback.ts';
-import { formatCommandWithScope } from '../../model/plan/targets.ts';
-import { listUnapprovedWork, type ApprovalSettings } from '../approval/approval-coverage.ts';
-import { isPartialPlan } from '../../model/plan/left-by-approval.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
+import { adviseApproval, listUnapprovedWork, type ApprovalSettings } from '../approval/approval-coverage.ts';
 import type { GuestRollbackRequest } from '../../model/run/guest-rollback.ts';
 
 /**
@@ -264,6 +261,6 @@ function createApprovalFinding(plan: Plan, approval: StoredPlanApproval | undefi
           headline: `the cluster has changed since plan ${approval.digest} was approved`,
           evidence: describeUnapprovedWork(plan, approval, config),
         }),
-    advice: rich`review the plan: ${cmd`proxroll ${formatCommandWithScope('plan', plan)}`}; then: ${cmd`proxroll approve ${isPartialPlan(plan) ? 'DIGEST' : computePlanDigest(plan)}`}`,
+    advice: adviseApproval(plan),
   };
 }

@@ -13,7 +13,8 @@ import { isDisruptionCovered, listDisruptedGuests } from '../../model/plan/disru
 import { findNodeLimit, isNodeLeftAlone, type NodeLimit } from '../../model/run/node-limit.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import type { RunConfig } from '../../config/run-config.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
+import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
+import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
 
 export type ApprovalSettings = PlanComparison['config'];
 
@@ -27,6 +28,13 @@ export function isRestartApproved(machine: string, approved: Plan | undefined): 
   return approved === undefined || approved.machines?.some((turn) => findOwnRestart(turn)?.title === machine) === true;
 }
 
+/** A digest would approve an outdated plan later, whereas `approve` shows the present one. Only `plan` takes targets. */
+export function adviseApproval(plan: Pick<Plan, 'schedule' | 'targets'>): RichText {
+  return plan.schedule === undefined && plan.targets !== undefined
+    ? rich`review the current plan, and approve it by its digest: ${cmd`proxroll ${formatCommandWithScope('plan', plan)}`}`
+    : rich`review and approve the current plan: ${cmd`proxroll approve${formatScheduleOption(plan.schedule?.name)}`}`;
+}
+
 /**
  * Skips the guests and other machines whose turns the approval does not cover, so that they do not cost the others their window. If that
  * would leave no work, now or for a retry, the plan stays as it is and is refused.
@@ -34,7 +42,7 @@ export function isRestartApproved(machine: string, approved: Plan | undefined): 
 export function skipUnapprovedMachines(approved: Plan, plan: Plan, config: ApprovalSettings): Plan {
   const widenings = listUnapprovedWidenings(approved, plan, config);
   const { machines = [], skippedMachines } = plan;
-  const remedy = rich`review and approve a new plan: ${cmd`proxroll ${formatCommandWithScope('plan', approved)}`}`;
+  const remedy = adviseApproval(approved);
   const skipped = machines.flatMap(({ node }): readonly SkippedMachine[] => {
     const changes = widenings.filter(({ subject }) => subject === node).map(({ what }) => what);
     if (changes.length === 0) return [];
@@ -74,7 +82,7 @@ export function findUnapprovedNodeLimit(plan: Plan, config: Pick<RunConfig, 'spe
       skips: findNodeLimit(config, turn.node) === undefined ? 'reboot' : 'node',
       headline: `the approved plan does not cover this interruption of ${formatShortList(titles)}`,
       evidence: '',
-      advice: rich`review and approve a new plan: ${cmd`proxroll ${formatCommandWithScope('plan', approvedPlan)}`}`,
+      advice: adviseApproval(approvedPlan),
     };
   }
   return undefined;

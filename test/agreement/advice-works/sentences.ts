@@ -386,7 +386,7 @@ const clusterSentences: readonly Sentence[] = [
       }));
     },
   ],
-  [/add a quorum device:? «pvecm qdevice setup»/, (site) => editWorld(site, { quorum: { qdevice: {} } })],
+  [/add a quorum device:? «pvecm qdevice setup ADDRESS»/, (site) => editWorld(site, { quorum: { qdevice: {} } })],
   [/remove the device with: «pvecm qdevice remove»/, (site) => editWorld(site, { quorum: {} }), 'destroys'],
   [/make sure that corosync-qdevice is connected and voting on every node \(.*?\)/, connectQdevice],
   [/run corosync-qnetd on a machine outside the cluster/, (site) => editWorld(site, { quorum: { qdevice: {} } })],

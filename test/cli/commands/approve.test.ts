@@ -32,7 +32,7 @@ test('starts no timer run without an approval, and explains how to approve', asy
   const service = await cluster();
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(toSingleLine(service.log), /no plan is approved for the timer.*proxroll plan; then: proxroll approve [0-9a-f]{12}/);
+  assert.match(toSingleLine(service.log), /no plan is approved for the timer.*the current plan: proxroll approve(?! [0-9a-f]{12})/);
 });
 
 test('runs an approved plan only once', async () => {

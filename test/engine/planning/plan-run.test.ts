@@ -84,7 +84,7 @@ test('refuses the timer a plan that is not approved, and saves it for review', a
   const harness = await createRun(byTimer);
   const verdict = await getRefusal(harness);
   assert.equal(verdict.kind, 'blocked');
-  const [, digest = ''] = /proxroll approve (\w+)$/.exec(String(verdict.findings[0]?.advice ?? '')) ?? [];
+  const [, digest = ''] = /-(\w{12})\.json$/.exec((await harness.runtime.ports.store.list('plans')).join()) ?? [];
   assert.equal((await findPlanByDigest(harness.runtime.ports.store, digest))?.nodePlans.length, 3);
 });
 
@@ -131,7 +131,7 @@ for (const [what, options, approvedAfterMs, isPlanned, isKept] of leftovers)
     assert.equal(await isApproved(harness), isKept);
   });
 
-const restart = (options: string): string => `review the new plan: proxroll plan${options}; then: proxroll run${options} --plan DIGEST`;
+const restart = (options: string): string => `then review and confirm the new plan: proxroll run${options}`;
 const restarts: readonly [began: HarnessOptions['began'], scope: Partial<RunScope>, advice: string][] = [
   [{ rebootOnly: 'due' }, {}, restart('')],
   [{ only: ['pve2'], rebootOnly: 'all' }, {}, restart(' --node pve2 --reboot-only')],
@@ -147,7 +147,7 @@ for (const [began, scope, advice] of restarts)
       admit(harness, operator, { config: { ...harness.runtime.config, ...withScope(scope) } }),
     );
     assert.deepEqual(
-      [code, reason.headline, String(reason.advice).replace(/[0-9a-f]{12}/, 'DIGEST'), harness.events],
+      [code, reason.headline, String(reason.advice), harness.events],
       ['plan.moved', 'the cluster has changed since plan 0123456789ab was approved', `proxroll cancel; ${advice}`, []],
     );
   });

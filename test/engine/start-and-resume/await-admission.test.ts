@@ -4,6 +4,7 @@ import { readControlRequest } from '../../../src/engine/requests/control-request
 import type { RunOptions } from '../../../src/engine/run-execution/execute-run.ts';
 import { readLastStartAttempt } from '../../../src/engine/stored-runs/last-start.ts';
 import { saveApproval } from '../../../src/engine/approval/approval.ts';
+import type { StateStore } from '../../../src/ports/store.ts';
 import { findPlanByDigest, readNewestFullPlan, savePlanByDigest } from '../../../src/engine/approval/saved-plans.ts';
 import type { PreflightCheckScope, Runtime } from '../../../src/engine/context/runtime.ts';
 import { waitUntilRunMayStart, type RunStartDecision } from '../../../src/engine/start-and-resume/await-admission.ts';
@@ -58,9 +59,9 @@ function summarize(decision: RunStartDecision): readonly (string | undefined)[] 
   return decision.kind === 'blocked' ? ['blocked', ...decision.findings.map(({ headline }) => headline)] : [decision.kind];
 }
 
-function getDigestToApprove(decision: RunStartDecision): string {
+async function findRefusedDigest(decision: RunStartDecision, store: StateStore): Promise<string> {
   assert.equal(decision.kind, 'blocked');
-  return /proxroll approve (\w+)$/.exec(String(decision.findings.at(-1)?.advice ?? ''))?.[1] ?? assert.fail('no digest is offered');
+  return /-(\w{12})\.json$/.exec((await store.list('plans')).join())?.[1] ?? assert.fail('no plan was saved');
 }
 
 test('lets an operator begin after one check, bound to the requested plan, and leaves a pending request alone', async () => {
@@ -110,7 +111,7 @@ test('refuses the timer a plan until it is approved, and then binds the run to i
   const refusal = await start(timer);
   assert.deepEqual(summarize(refusal), ['blocked', 'no plan is approved for the timer']);
   assert.equal((await readNewestFullPlan(store))?.plan.nodePlans.length, 3);
-  const digest = getDigestToApprove(refusal);
+  const digest = await findRefusedDigest(refusal, store);
   await harness.drive(saveApproval(store, { digest, atMs: 0 }));
   assert.deepEqual(summarize(await start(timer)), ['begin', digest]);
 });
@@ -122,8 +123,9 @@ for (const [what, only, scope] of [
 ] as const)
   test(`saves a plan for selected ${what} for approval, but not as the plan of the whole cluster`, async () => {
     const { harness, store, start } = await createStart(approvedPlans);
-    const digest = getDigestToApprove(
+    const digest = await findRefusedDigest(
       await start(timer, { only }, { ...harness.runtime, config: { ...harness.runtime.config, ...withScope({ only, ...scope }) } }),
+      store,
     );
     assert.notEqual(await findPlanByDigest(store, digest), undefined);
     assert.equal(await readNewestFullPlan(store), undefined);

@@ -144,7 +144,7 @@ test('repeats the targets of a plan in the advice to review it', () => {
   const verdict = decide({ config: approvedPlans, findings: [], plan: { ...plan, targets } });
   assert.match(
     String(verdict.kind === 'blocked' ? (verdict.findings[0]?.advice ?? '') : ''),
-    /^review the plan: proxroll plan tag:web; then/,
+    /^review the current plan, and approve it by its digest: proxroll plan tag:web$/,
   );
 });
 
@@ -153,7 +153,7 @@ test('says how to approve, and what has changed since an approval', () => {
     check: 'approval',
     severity: 'blocker',
     subject: 'cluster',
-    advice: 'review the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
+    advice: 'review and approve the current plan: proxroll approve',
   };
   assert.deepEqual(withPlainText(decide({ config: approvedPlans, findings: [warning] })), {
     kind: 'blocked',

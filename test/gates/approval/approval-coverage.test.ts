@@ -108,7 +108,7 @@ for (const [change, approved, plan, work] of cases)
   });
 
 const pausing = { on_repository_change: 'pause' } as const;
-const remedy = 'review and approve a new plan: proxroll plan';
+const remedy = 'review and approve the current plan: proxroll approve';
 
 test('further packages are covered if the configuration says so, but a further reboot is not', () => {
   assert.deepEqual(listUnapprovedWork(node(noPackages, 'upgrade'), node({}, 'upgrade', 'reboot'), { on_repository_change: 'continue' }), [

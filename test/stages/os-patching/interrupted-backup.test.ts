@@ -25,6 +25,6 @@ do:
 expect: { run: finished, guests: { 120: { lock: none } } }
 `);
   assert.deepEqual(withPlainText(events.flatMap((event) => (event.type === 'node.done' ? event.left : []))), [
-    'the backup of ct 120 (media) could not be made, so the guest was not patched (pve2 has rebooted, and storage nas lists no new backup of the guest (one attempt)); next: fix the cause, then: proxroll run',
+    'the backup of ct 120 (media) could not be made, so the guest was not patched (pve2 has rebooted, and storage nas lists no new backup of the guest (one attempt)); next: fix the cause, then: proxroll run 120',
   ]);
 });

@@ -17,7 +17,7 @@ import {
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import type { InstalledVersion, RejectionBaseline } from '../../../model/rejected-versions/rejected-installs.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { formatCommandWithScope } from '../../../model/plan/targets.ts';
+import { formatMachineRetryCommand } from '../../../engine/turns/retry-command.ts';
 import { planUpdateCommand } from '../../../model/plan/update-command.ts';
 import { findRecipeCall } from '../../../model/recipes/update-setting.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -46,7 +46,7 @@ import { readRecordBeforeRun } from '../../../engine/records/record-store.ts';
 import { readAptPins } from '../package-managers/apt/command-pins.ts';
 import type { PackageManagerDriver } from '../package-managers/driver.ts';
 import { packageManagerDrivers, findDriverByName } from '../package-managers/index.ts';
-import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import { rich, type RichText } from '../../../model/text/rich-text.ts';
 
 export const runUpdateCommandHandler = defineMachineStep(
   {
@@ -87,7 +87,7 @@ export const runUpdateCommandHandler = defineMachineStep(
         ? 'it was edited, or a new version of proxroll changed its recipe,'
         : 'it was changed or removed';
       const what = `the update command was not run, because ${change} after the plan was made`;
-      await recordRemainingWork(node, what, cmd`proxroll ${formatCommandWithScope('run', context.state())}`, context);
+      await recordRemainingWork(node, what, formatMachineRetryCommand(node, context.state()), context);
       return { yes: true, detail: 'not run' };
     },
     pollMs: 2000,
@@ -193,7 +193,7 @@ async function reportEndedJob(
   if (verdict.kind === 'unchanged') return { yes: true, detail: unchangedUpdateDetail };
   // A recipe has been removed from the machine, so only another run can repeat it.
   const advice = usesRecipe(step, context)
-    ? rich`see ${log} and fix the cause, then: ${cmd`proxroll ${formatCommandWithScope('run', context.state())}`}`
+    ? rich`see ${log} and fix the cause, then: ${formatMachineRetryCommand(node, context.state())}`
     : `see ${log}, and run the command by hand`;
   if (verdict.kind === 'failed') {
     const goesOn = canRollBack || (job.kind !== 'interrupted' && (await isKnownHarmlessFailure(step, context)));

@@ -28,7 +28,7 @@ export const moveQdeviceAdvice = 'run corosync-qnetd on a machine outside the cl
 
 const moveQdevice: VoterChange = { how: moveQdeviceAdvice, apply: (voters) => ({ ...voters, qdeviceNode: undefined }) };
 const addQdevice: VoterChange = {
-  how: rich`add a quorum device (${cmd`pvecm qdevice setup`})`,
+  how: rich`add a quorum device (${cmd`pvecm qdevice setup ADDRESS`})`,
   apply: (voters) => ({ ...voters, qdeviceVotes: 1, isTwoNode: false }),
 };
 

@@ -20,7 +20,7 @@ test('a pair with unequal votes needs equal votes before a quorum device helps',
   assert.match(evidence, /^1 of 3 votes would be left, 2 are needed; pve1 has 2 votes;/);
   assert.equal(
     String(advice),
-    `${oneVote}, then add a quorum device (pvecm qdevice setup), or accept it (accept_quorum_loss: true), or ${holdBack}`,
+    `${oneVote}, then add a quorum device (pvecm qdevice setup ADDRESS), or accept it (accept_quorum_loss: true), or ${holdBack}`,
   );
 });
 
