@@ -27,18 +27,19 @@ export class LabAptRepository {
 
   /**
    * The hosts' apt sources, in the format of their release. Like a real node they have a Proxmox and a Debian source, but the
-   * latter is empty unless a proof fills it.
+   * latter is empty unless a proof fills it, and its security suite always is.
    */
   get sources(): { readonly path: string; readonly text: string } {
     const entries = [
-      [`http://${switchAddress}/debian`, 'main'],
-      [`http://${switchAddress}/debian/pve`, component],
+      [`http://${switchAddress}/debian`, this.suite, 'main'],
+      [`http://${switchAddress}/debian-security`, `${this.suite}-security`, 'main'],
+      [`http://${switchAddress}/debian/pve`, this.suite, component],
     ] as const;
     if (this.suite === 'bookworm') {
-      const lines = entries.map(([uri, part]) => `deb [trusted=yes] ${uri} ${this.suite} ${part}\n`);
+      const lines = entries.map(([uri, suite, part]) => `deb [trusted=yes] ${uri} ${suite} ${part}\n`);
       return { path: '/etc/apt/sources.list', text: lines.join('') };
     }
-    const stanzas = entries.map(([uri, part]) => `Types: deb\nURIs: ${uri}\nSuites: ${this.suite}\nComponents: ${part}\nTrusted: yes\n`);
+    const stanzas = entries.map(([uri, suite, part]) => `Types: deb\nURIs: ${uri}\nSuites: ${suite}\nComponents: ${part}\nTrusted: yes\n`);
     return { path: '/etc/apt/sources.list.d/proxmox.sources', text: stanzas.join('\n') };
   }
 
@@ -55,8 +56,11 @@ export class LabAptRepository {
     const archives: string[] = [];
     for (const spec of packages) archives.push(await buildDebArchive(spec, pool, join(this.folder, 'build')));
     await this.#writeIndex(join(this.folder, 'debian/pve'), component, 'Proxmox');
-    if (!(await exists(join(this.folder, 'debian/dists', this.suite))))
+    if (!(await exists(join(this.folder, 'debian/dists', this.suite)))) {
       await this.#writeIndex(join(this.folder, 'debian'), 'main', 'Debian');
+      await mkdir(join(this.folder, 'debian-security', this.#pool), { recursive: true });
+      await this.#writeIndex(join(this.folder, 'debian-security'), 'main', 'Debian', `${this.suite}-security`);
+    }
     return archives;
   }
 
@@ -124,15 +128,15 @@ export class LabAptRepository {
     return `pool/${this.suite}`;
   }
 
-  async #writeIndex(root: string, part: string, origin: string): Promise<void> {
-    const binary = join(root, 'dists', this.suite, part, 'binary-amd64');
+  async #writeIndex(root: string, part: string, origin: string, suite: string = this.suite): Promise<void> {
+    const binary = join(root, 'dists', suite, part, 'binary-amd64');
     await mkdir(binary, { recursive: true });
     const env = { PATH: this.tools.path };
     const packages = await run(['apt-ftparchive', 'packages', this.#pool], { cwd: root, env });
     await writeFile(join(binary, 'Packages'), packages);
-    const about = { Origin: origin, Label: origin, Suite: 'stable', Codename: this.suite, Components: part, Architectures: 'amd64' };
+    const about = { Origin: origin, Label: origin, Suite: 'stable', Codename: suite, Components: part, Architectures: 'amd64' };
     const options = Object.entries(about).flatMap(([key, value]) => ['-o', `APT::FTPArchive::Release::${key}=${value}`]);
-    const dist = join(root, 'dists', this.suite);
+    const dist = join(root, 'dists', suite);
     await rm(join(dist, 'Release'), { force: true });
     await writeFile(join(dist, 'Release'), await run(['apt-ftparchive', ...options, 'release', dist], { env }));
   }

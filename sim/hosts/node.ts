@@ -293,7 +293,8 @@ export function createPlainHost(
 ): SimNode {
   // A package without an origin would come from Proxmox, as on a node.
   const pending = (spec.pending ?? []).map((item) => (item.name.startsWith('proxmox-') ? item : { origin: 'Debian:stable', ...item }));
-  const machine = new SimNode(name, 0, { zfs: 'absent', ...spec, pending }, latencies);
+  const repositories = adaptRepositories(buildDefaultRepositories(9), spec.files?.['/etc/os-release'], product);
+  const machine = new SimNode(name, 0, { zfs: 'absent', ...spec, pending, repositories }, latencies);
   machine.isPlain = true;
   machine.system = system;
   machine.containers = containers;
@@ -361,6 +362,24 @@ function buildDefaultRepositories(pve: PveMajor): RepositorySpec[] {
     { uri: 'http://security.debian.org/debian-security/', suite: `${release}-security`, component: 'main' },
     { uri: 'http://download.proxmox.com/debian/pve/', suite: release, component: 'pve-no-subscription' },
   ];
+}
+
+/** Gives a machine the repositories of the release that its own os-release file names, and those of its product. */
+function adaptRepositories(defaults: readonly RepositorySpec[], osRelease = '', product?: string): readonly RepositorySpec[] {
+  const [, codename] = /^VERSION_CODENAME=(\w+)$/m.exec(osRelease) ?? [];
+  if (codename !== undefined && /^ID=ubuntu$/m.test(osRelease))
+    return ['', '-updates', '-security'].map((pocket) => ({
+      uri: 'http://archive.ubuntu.com/ubuntu/',
+      suite: `${codename}${pocket}`,
+      component: 'main',
+      origin: 'Ubuntu',
+    }));
+  const adapt = (text: string): string => (product === 'pbs' ? text.replace('pve', 'pbs') : text);
+  return defaults.map(({ uri, suite, component }) => ({
+    uri: adapt(uri),
+    suite: codename === undefined ? suite : suite.replace(/^\w+/, codename),
+    component: adapt(component),
+  }));
 }
 
 /** Returns the newest installed kernel, which boots unless another one is selected. */

@@ -14,12 +14,19 @@ import { formatCephDaemons, listOutdatedCephDaemons } from '../model/cluster/cep
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 import type { KernelFacts } from '../model/cluster/node.ts';
 import { findOsSupportEnd, findProxmoxSupportEnd, type SupportEndDates } from '../model/inventory/end-of-support.ts';
-import type { InventoryRow, PackageListRefreshAttempt, PendingUpdate, Release, UpdateReading } from '../model/inventory/inventory.ts';
+import type {
+  InventoryRow,
+  PackageListRefreshAttempt,
+  PendingUpdate,
+  Release,
+  UpdateClass,
+  UpdateReading,
+} from '../model/inventory/inventory.ts';
 import { classifyUpdate, resolvePackageListTime } from '../model/inventory/merge.ts';
 import type { MachinePatchStatus } from '../model/metrics.ts';
 import { wasLeftInstalled } from '../model/rejected-versions/rejection-expiry.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
-import { emptyPackageSet, selectSecurityUpdates, type PackageSet } from '../model/packages/package-set.ts';
+import { emptyPackageSet, selectSecurityUpdates, type PackageChange, type PackageSet } from '../model/packages/package-set.ts';
 import { combineQueryResults, knownValue, mapQueryResult, unknownValue, valueOrDefault, type QueryResult } from '../model/query-result.ts';
 import type { Argv } from '../ports/shell.ts';
 import { excludeOtherMachinesAddresses, findMachineConfig } from '../config/machine-settings.ts';
@@ -42,7 +49,6 @@ import {
 } from '../stages/os-patching/machine/machine.ts';
 import { findSkipByAllSchedules } from '../stages/os-patching/inspection/unmarked-updates.ts';
 import { findRestartBlocker } from '../stages/os-patching/plan/plan-machine.ts';
-import { isProxmoxVeRepository } from '../model/packages/repository-origin.ts';
 import { findPresentCeph } from '../stages/pve/discovery/nodes/node-selectors.ts';
 import { rebootsNodeForFixes } from '../config/fix-restarts.ts';
 import { readUnusedSecurityFixes, trackNewFixes, trackPendingUpdates, trackSecurityFixes } from '../engine/cves/unused-fixes.ts';
@@ -64,6 +70,7 @@ import { withRestartRisks } from '../stages/os-patching/restart-need/restart-ris
 import { findRestartObstacle } from '../model/restart-facts/restart-risks.ts';
 import { ociContainerSkipReason } from '../stages/os-patching/machine/command-only.ts';
 import { noHiddenFixes, readHiddenFixes, type HiddenFixes } from './hidden-fixes.ts';
+import { readFixSources, type FixSourceFacts } from './fix-sources.ts';
 import { recordFixes } from './record-fixes.ts';
 
 export interface InspectionContext {
@@ -144,13 +151,11 @@ async function inspectNode(
   const { kernel, rebootRequired, changedSinceBoot = knownValue([]) } = facts;
   const rejected = await readRejectedVersions(hostShell, cluster, kernel.known ? kernel.value : undefined);
   if (!rejected.known) return { ...row, readError: rejected.why };
-  const listsFetchedAtMs =
-    facts.repositories.known && !facts.repositories.value.some(isProxmoxVeRepository)
-      ? unknownValue('it has no Proxmox VE repository, so its package lists show no Proxmox VE updates')
-      : getPackageListsFetchedAtMs({ fetched, updatedAtMs });
+  const nowMs = runtime.ports.clock.now();
+  const fixSources = await readFixSources(hostShell, { name: node.name, manager: 'apt', product: 'Proxmox VE' }, nowMs);
   const reading: UpdateReading = {
-    ...describePackages(pending.value, changelogs, { ...runtime.config, upgrade }, runtime.ports.clock.now()),
-    listsFetchedAtMs: resolvePackageListTime(listsFetchedAtMs, row.lastListRefresh),
+    ...describePackages(pending.value, changelogs, { ...runtime.config, upgrade }, nowMs, fixSources),
+    listsFetchedAtMs: resolvePackageListTime(getPackageListsFetchedAtMs({ fetched, updatedAtMs }), row.lastListRefresh),
     heldPackages: valueOrDefault(aptHolds, []),
     ...omitUndefined({ kernelPin: findOutdatedKernelPin(facts), rejectedVersions: rejected.value }),
     ...(manualReboot === undefined ? {} : describeManualRestart(reasons, manualReboot)),
@@ -206,18 +211,20 @@ async function inspectGuestOrMachine(
   if (done.hidden === undefined && hidden.known && (await trackNewFixes(runtime.ports.store, host.name, hidden.value.installed)))
     return inspectGuestOrMachine(target, context, { ...done, hidden });
 
-  const scheduleSkip =
-    observed !== undefined && driver.securityMarks === 'none'
-      ? findSkipByAllSchedules(machine, driver.name, cluster, runtime.config)
-      : undefined;
+  const product = machine.product === applianceProductsByMachineKind.pbs ? 'Proxmox Backup Server' : undefined;
+  const fixSources: FixSourceFacts =
+    observed === undefined
+      ? { missing: undefined }
+      : await readFixSources(hostShell, { name: target.row.name, manager: driver.name, product }, runtime.ports.clock.now());
+  const scheduleSkip = fixSources.marksNoFixes && findSkipByAllSchedules(machine, driver.name, cluster, runtime.config);
   const skipReason =
     inspection.kind === 'skipped'
       ? inspection.reason
       : (scheduleSkip ?? (await findPlanningObstacle(machine, inspection, cluster, runtime)));
-  const release = system && (await readRelease(machine, system.name, hostShell, context.distroInfo, runtime.ports.clock.now()));
+  const nowMs = runtime.ports.clock.now();
+  const release = system && limitToCommunity(await readRelease(machine, system.name, hostShell, context.distroInfo, nowMs), fixSources);
   const row = { ...addSkipReason(target.row, skipReason), ...omitUndefined({ release }), ...describeExpectedSkip(inspection) };
   const patchStatus = buildPatchStatus(machine, inspection, row);
-  const nowMs = runtime.ports.clock.now();
   if (inspection.kind === 'patchable' && inspection.commandOnly !== undefined)
     return { patchStatus, row: { ...row, reading: buildCommandOnlyReading(machine, inspection, nowMs) } };
   if (observed === undefined) {
@@ -237,17 +244,11 @@ async function inspectGuestOrMachine(
       : { changelogs: [], fixes: [] };
   const restartReasons = observed.restart;
   const reading: UpdateReading = {
-    ...describePackages(
-      observed.available,
-      changelogs,
-      getEffectiveMachineConfig(machine, runtime.config),
-      nowMs,
-      driver.securityMarks === 'all',
-    ),
+    ...describePackages(observed.available, changelogs, getEffectiveMachineConfig(machine, runtime.config), nowMs, fixSources),
     listsFetchedAtMs: resolvePackageListTime(apt && getPackageListsFetchedAtMs(apt), row.lastListRefresh),
     heldPackages: apt === undefined ? [] : valueOrDefault(apt.held, []),
     restartReasons,
-    ...(findRestartBlocker(machine) === undefined && observed.awaitsNextRestart !== true && driver.securityMarks !== 'none'
+    ...(findRestartBlocker(machine) === undefined && observed.awaitsNextRestart !== true && driver.name !== 'apk'
       ? {}
       : describeManualRestart(restartReasons, adviseRestart(machine))),
     ...omitUndefined({ rejectedVersions: rejected.value }),
@@ -365,8 +366,10 @@ function describePackages(
   changelogs: MachineCves['changelogs'],
   { upgrade, upgrade_also }: Config,
   nowMs: number,
-  marksSecurityUpdates?: boolean,
-): Pick<UpdateReading, 'readAtMs' | 'updates' | 'keptBack'> {
+  { missing: missingFixSource, marksNoFixes, advised = [] }: FixSourceFacts,
+): Pick<UpdateReading, 'readAtMs' | 'updates' | 'keptBack' | 'missingFixSource' | 'marksNoFixes'> {
+  const advisedSpecs = new Set(advised.map(({ name, version }) => `${name}=${version}`));
+  const classify = (change: PackageChange): UpdateClass => classifyUpdate(change, advisedSpecs.has(`${change.name}=${change.to}`));
   const available = markChangesNamingCves(unmarked, changelogs);
   const changelogsByChange = indexByPackageChange(changelogs);
   const selected = upgrade === 'security' ? new Set(selectSecurityUpdates(available, upgrade_also)) : undefined;
@@ -379,7 +382,7 @@ function describePackages(
       name,
       ...omitUndefined({ from }),
       to,
-      class: classifyUpdate(change, marksSecurityUpdates),
+      class: classify(change),
       firstSeenAtMs: nowMs,
       ...omitUndefined({ cves: changelogsByChange.get(getPackageChangeKey(change))?.cves }),
       ...(isSkipped ? { skippedByConfig: true as const } : {}),
@@ -392,12 +395,17 @@ function describePackages(
       name: change.name,
       ...omitUndefined({ from: change.from, cves }),
       to: change.to,
-      class: namesCves ? 'security' : classifyUpdate(change, marksSecurityUpdates),
+      class: namesCves ? 'security' : classify(change),
       firstSeenAtMs: nowMs,
       withheld: { cause, reason, ...omitUndefined({ indirect }) },
     };
   });
-  return { readAtMs: nowMs, updates: [...updates, ...withheld], keptBack: available.keptBack };
+  return {
+    readAtMs: nowMs,
+    updates: [...updates, ...withheld],
+    keptBack: available.keptBack,
+    ...omitUndefined({ missingFixSource, marksNoFixes }),
+  };
 }
 
 /**
@@ -417,6 +425,13 @@ async function readRelease(
   }
   const version = await tryQuery(hostShell, osVersionQuery);
   return { name, ...(version.known ? findOsSupportEnd(version.value, distroInfo, nowMs) : {}) };
+}
+
+/** A machine is supported only for as long as all its packages are. */
+function limitToCommunity(release: Release, { communityEnd }: FixSourceFacts): Release {
+  const endsOn = communityEnd?.supportEndsOn;
+  if (endsOn === undefined || endsOn >= (release.supportEndsOn ?? '9999')) return release;
+  return { name: `${release.name} with community packages`, ...communityEnd };
 }
 
 function buildProxmoxRelease(product: Parameters<typeof findProxmoxSupportEnd>[0], version: string, nowMs: number): Release {

@@ -35,14 +35,11 @@ export async function recordFixes(row: ReadRow, sources: FixSources, store: Stat
     ? onHold
     : changelogs.flatMap(({ packages }) => packages.filter(({ name }) => row.reading.keptBack.includes(name)));
   const blocked = classifyBlockedUpdates([...notOffered, ...pinned], changelogs, previous?.fixHistory?.open ?? []);
-  const reading: UpdateReading = {
-    ...addKeptBackFixes(row.reading, [...blocked.fixes, ...keptBack]),
-    ...(driver.securityMarks === 'none' ? { marksNoFixes: true } : {}),
-  };
+  const reading = addKeptBackFixes(row.reading, [...blocked.fixes, ...keptBack]);
   const observation: FixObservation = {
     reading,
     tracked: [...(await listTrackedFixes(store, hostShell.host.name)), ...installed, ...listKernelBehindPin(reading)],
-    hasFreshLists: fetchLists && hidden.known && reading.listsFetchedAtMs.known,
+    hasFreshLists: fetchLists && hidden.known && reading.listsFetchedAtMs.known && reading.missingFixSource === undefined,
     isContainer,
     runningKernel,
   };
@@ -99,7 +96,7 @@ async function readPackageFacts(
   driver: PackageManagerDriver,
   oldCode: HiddenFixes['oldCode'],
 ): Promise<PackagesInUseFacts | undefined> {
-  if (driver.securityMarks !== 'none') return (driver.readPackagesInUse ?? readCodeInUse)(hostShell);
+  if (driver.name !== 'apk') return (driver.readPackagesInUse ?? readCodeInUse)(hostShell);
   const packages = await tryQuery(hostShell, driver.installedQuery);
   if (!packages.known) return undefined;
   const installed = new Map(packages.value.map(({ name, version }) => [name, { version, sourceVersion: version }]));

@@ -21,6 +21,7 @@ const mayBeSilent = new Set([
   ...['unlockedDatasetsQuery', 'unlockedItemsQuery', 'containerUnlockedItemsQuery'],
   ...['debPublishTimesQuery', 'cachedArchivesQuery', 'keepsDownloadsQuery', 'hasBrokenDependenciesQuery'],
   ...['dnfSecurityAdvisoriesQuery', 'dnfStreamBuildsQuery', 'pinnedFixesQuery', 'apkPinnedUpdatesQuery'],
+  ...['dnfAdvisoriesQuery', 'dnfBaseRepositoriesQuery', 'releaseDatesQuery'],
   ...['physicalInterfaceNamesQuery', 'sysctlConfKeysQuery', 'renamedSysctlConfKeysQuery'],
   ...[
     'dpkgAuditQuery',

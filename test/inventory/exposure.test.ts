@@ -102,7 +102,7 @@ test('any update of apk may be a fix', async () => {
   assert.deepEqual(await refresh(program), []);
 });
 
-test('a release without support is exposed, and its missing repository names the end of support', async () => {
+test('a release without support is exposed, and its missing repository is no second problem', async () => {
   const program = await createProgram(withRelease('debian', '10'));
   assert.match(
     (await refresh(program)).join(),
@@ -111,8 +111,8 @@ test('a release without support is exposed, and its missing repository names the
   getGuestSystem(program).apt.brokenRepositories.set('http://deb.debian.org/debian', '404  Not Found');
   await refresh(program);
   const { out } = await program.calls(['updates', 'wiki']);
-  assert.match(out.replaceAll(/\s+/g, ' '), /support for debian 10 ended on 2024-06-30, and it gets no updates from/i);
-  assert.doesNotMatch(out, /repair or remove/i);
+  assert.match(out.replaceAll(/\s+/g, ' '), /^ct 120 \(wiki\): out of support release debian 10 support ended on 2024-06-30/);
+  assert.doesNotMatch(out, /open problem|repair that/i);
 });
 
 const apkUpdate = { name: 'libssl3', from: '3.5.1-r0', to: '3.5.1-r1' };

@@ -90,8 +90,10 @@ export class Repositories {
   /** Lets the machine's next refresh find the newest versions, also after a rollback has restored older package lists. */
   offerTo(system: SimNode): void {
     const { apt } = system;
-    const isNew = ({ name, to }: PackageSpec): boolean =>
-      apt.installed.get(name) !== to && !apt.pending.some((known) => known.name === name && known.to === to);
+    const isNew = ({ name, to, origin }: PackageSpec): boolean =>
+      (origin !== securityOrigin || canSeeSecurityFixes(system)) &&
+      apt.installed.get(name) !== to &&
+      !apt.pending.some((known) => known.name === name && known.to === to);
     apt.unseen = [...this.#getOffers(system).values()].filter(isNew).map((release) => toSimPendingPackage(release, apt.installed));
     if (apt.unseen.every(({ kernel }) => kernel === undefined)) return;
     // The meta package depends only on the newest kernel. The older ones stay in the repository.
@@ -119,6 +121,12 @@ export class Repositories {
     this.#offers.set(system, offers);
     return offers;
   }
+}
+
+/** A machine without a security suite of its own release is never offered a fix, and apt reports no error. */
+export function canSeeSecurityFixes({ repositories, files, codename }: SimNode): boolean {
+  const [, release = codename] = /^VERSION_CODENAME=(\w+)$/m.exec(files.get('/etc/os-release') ?? '') ?? [];
+  return repositories.some(({ suite }) => suite === `${release}-security`);
 }
 
 export function isFixInstalled({ apt }: SimNode, { name, to }: SecurityFix): boolean {

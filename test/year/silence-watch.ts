@@ -1,6 +1,7 @@
 /** Applies the rules of `silence-rules.ts` to a test that lets days pass without the year's events and owner. */
 import type { NotificationMessage } from '../../src/model/notifications/message.ts';
 import type { SimulatedProgram } from '../cli/simulated-program.ts';
+import { watchBlindMachines } from './blind-machines.ts';
 import { FixTracker, type PatchPolicy } from './fix-tracker.ts';
 import { allMachines, Observations, type Condition } from './observations.ts';
 import { toReceivedMessage } from './received-message.ts';
@@ -12,6 +13,7 @@ import { recordUnfixedDays } from './unfixed-days.ts';
 
 export class SilenceWatch {
   readonly seen: Observations;
+  readonly #falseAllClears: readonly string[];
 
   constructor(
     private readonly program: SimulatedProgram,
@@ -25,6 +27,7 @@ export class SilenceWatch {
       if (command === 'approve' && exit === 0) this.seen.approvalsMs.push(program.clock.now());
     };
     recordUnfixedDays(program.world, systemd, fixes, this.seen);
+    this.#falseAllClears = watchBlindMachines(program.world, systemd, fixes);
   }
 
   receive(message: NotificationMessage): void {
@@ -47,7 +50,7 @@ export class SilenceWatch {
   }
 
   listViolations(): readonly string[] {
-    return listLateReports(this.seen).map(({ text }) => text);
+    return [...listLateReports(this.seen).map(({ text }) => text), ...this.#falseAllClears];
   }
 }
 

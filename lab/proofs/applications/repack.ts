@@ -10,7 +10,12 @@ import type { ApplicationCase } from './cases.ts';
 export const versionSuffix = '+lab1';
 
 /** Makes `folder` a flat apt repository with the update of this case. */
-export async function publishUpdate({ packages, change, isSecurityFix }: ApplicationCase, archives: string, folder: string): Promise<void> {
+export async function publishUpdate(
+  { packages, change, isSecurityFix }: ApplicationCase,
+  archives: string,
+  folder: string,
+  suite: string,
+): Promise<void> {
   await mkdir(folder, { recursive: true });
   const files = await readdir(archives);
   const tree = join(folder, 'tree');
@@ -28,7 +33,11 @@ export async function publishUpdate({ packages, change, isSecurityFix }: Applica
     join(folder, 'Packages'),
     await run(['apt-ftparchive', '--no-md5', '--no-sha1', '--no-sha512', 'packages', '.'], options),
   );
-  const fields = ['Origin=Debian', 'Label=Debian', 'Suite=stable'].flatMap((field) => ['-o', `APT::FTPArchive::Release::${field}`]);
+  // The code name makes it the guest's source of security fixes. apt classifies its updates by the label and the suite.
+  const fields = ['Origin=Debian', 'Label=Debian', 'Suite=stable', `Codename=${suite}-security`].flatMap((field) => [
+    '-o',
+    `APT::FTPArchive::Release::${field}`,
+  ]);
   await writeFile(join(folder, 'Release'), await run(['apt-ftparchive', ...fields, 'release', '.'], options));
 }
 

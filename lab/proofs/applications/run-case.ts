@@ -59,7 +59,7 @@ export async function runCase(testCase: ApplicationCase, vmid: number, site: Sit
   const { cluster, world, labRun } = site;
   const { base, files, archives } = await locateLayer(cluster.plan.suite, listPackages(testCase.application, cluster.plan.suite));
   const repository = join(cluster.repository.folder, testCase.name);
-  await publishUpdate(testCase, archives, repository);
+  await publishUpdate(testCase, archives, repository, cluster.plan.suite);
   const layers = [...site.extraLayers, files, base];
   const guest = await AttachedGuest.create(world.guest(vmid), layers, `http://${switchAddress}/${testCase.name}`, labRun);
   await guest.switchOn();

@@ -47,7 +47,8 @@ export async function createSite(labRun: LabRun, deb: string): Promise<Site> {
   const startGuest = async (vmid: number, layers: readonly string[]): Promise<AttachedGuest> => {
     const url = `http://${switchAddress}/mirror/debian`;
     const guest = await AttachedGuest.create(world.guest(vmid), layers, url, labRun);
-    await writeFile(join(guest.host.root, 'etc/apt/sources.list'), `deb [trusted=yes] ${url} bookworm main\n`);
+    const sources = `deb [trusted=yes] ${url} bookworm main\ndeb [trusted=yes] ${url}-security bookworm-security main\n`;
+    await writeFile(join(guest.host.root, 'etc/apt/sources.list'), sources);
     await writeFile(join(guest.host.root, 'etc/dpkg/dpkg.cfg.d/proxroll-lab'), 'force-unsafe-io\n');
     await guest.switchOn();
     await waitForBoot(guest);

@@ -25,6 +25,21 @@ export function printPinnedUpdates(process: SimProcess): number {
   return 0;
 }
 
+const communityPackages = /^(docker|containerd|podman|vaultwarden|sudo)\b/;
+
+/** Prints `apk policy` for the installed packages. Without a file of its own, a guest has both repositories of its release. */
+export function printPackageRepositories(process: SimProcess): number {
+  const { files, apt } = process.node;
+  const [, release = '3.23'] = /^VERSION_ID=(\d+\.\d+)/m.exec(files.get('/etc/os-release') ?? '') ?? [];
+  const defaults = ['main', 'community'].map((name) => `https://dl-cdn.alpinelinux.org/alpine/v${release}/${name}`);
+  const urls = (files.get('/etc/apk/repositories')?.split('\n') ?? defaults).filter((line) => !line.startsWith('#'));
+  for (const [name, version] of apt.installed) {
+    const offering = urls.filter((url) => url.endsWith(communityPackages.test(name) ? '/community' : '/main'));
+    process.out(`${name} policy:`, `  ${toApkVersion(version)}:`, ...['lib/apk/db/installed', ...offering].map((place) => `    ${place}`));
+  }
+  return 0;
+}
+
 export function printChangeTimes(process: SimProcess): number {
   const { installedAtMs } = process.node.apt;
   process.out(`${Math.floor(Math.max(0, ...installedAtMs.values()) / 1000)}`);

@@ -394,6 +394,16 @@ function printIndexTargets(process: SimProcess): number {
   return 0;
 }
 
+/** Every simulated repository has just published. */
+export function printReleaseDates(process: SimProcess): number {
+  for (const { uri, suite, origin = findOfficialOrigin(uri) } of process.node.repositories) {
+    const file = `${uri.replace(/^\w+:\/\//, '').replace(/\/?$/, '/')}dists/${suite}/InRelease`.replaceAll('/', '_');
+    if (origin !== undefined) process.out(`${file}:Origin: ${origin}`);
+    process.out(`${file}:Date: ${new Date(process.world.timers.now()).toUTCString().replace('GMT', 'UTC')}`);
+  }
+  return 0;
+}
+
 function findOfficialOrigin(uri: string): string | undefined {
   if (/\bdebian\.org\b/.test(uri)) return 'Debian';
   return /\bproxmox\.com\b/.test(uri) ? 'Proxmox' : undefined;

@@ -8,6 +8,7 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
   const { argv, world } = process;
   if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
   if (argv.includes('updateinfo')) return printAdvisories(process);
+  if (argv.includes('repoquery') && argv.includes('filesystem')) return printBaseRepository(process);
   if (!argv.includes('upgrade')) return process.fail(2, `Unknown argument "${argv.at(-1) ?? ''}" for command "dnf5".`);
   process.err('Updating and loading repositories:', 'Repositories loaded.');
   const { incoming, skipped, problem } = solveUpgrade(process);
@@ -19,11 +20,25 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
   return 0;
 }
 
+function isCentosStream({ node }: SimProcess): boolean {
+  return /^ID="?centos"?$/m.test(node.files.get('/etc/os-release') ?? '');
+}
+
+function printBaseRepository(process: SimProcess): number {
+  process.out(isCentosStream(process) ? 'baseos' : 'fedora');
+  return 0;
+}
+
+/** CentOS Stream publishes no advisories, and neither does a vendor, whose origin is a host name. */
 function printAdvisories(process: SimProcess): number {
   const { pending, upgradeLog } = process.node.apt;
-  for (const { name, to, origin } of [...upgradeLog.values(), ...pending])
-    if (/security/i.test(origin))
-      process.out(`FEDORA-2026-0123456789 security Important ${name}-${withEpoch(to).replace(/^0:/, '')}.x86_64 2026-02-01 12:00:00`);
+  const past = { name: 'tzdata', to: '2026a-1', origin: 'updates' };
+  for (const { name, to, origin } of isCentosStream(process) ? [] : [past, ...upgradeLog.values(), ...pending]) {
+    const isFix = /security/i.test(origin);
+    if (!isFix && (process.argv.includes('--security') || /^[^:]*\./.test(origin))) continue;
+    const version = withEpoch(to).replace(/^0:/, '');
+    process.out(`FEDORA-2026-0123456789 ${isFix ? 'security Important' : 'bugfix None'} ${name}-${version}.x86_64 2026-02-01 12:00:00`);
+  }
   return 0;
 }
 

@@ -14,7 +14,12 @@ export const osVersionQuery: Query<OsVersion> = textQuery(
     const readField = (key: string) => new RegExp(`^${key}=(["']?)([\\w.-]{1,64})\\1$`, 'm').exec(text)?.[2];
     const id = readField('ID');
     if (id === undefined) throw createUnparsableOutputError(source, 'ID', text);
-    return { id, ...omitUndefined({ versionId: readField('VERSION_ID'), supportEnd: daySchema.safeParse(readField('SUPPORT_END')).data }) };
+    const [base] = (['ubuntu', 'debian'] as const).flatMap((name) => {
+      const codename = readField(`${name.toUpperCase()}_CODENAME`);
+      return codename === undefined ? [] : { id: name, codename };
+    });
+    const supportEnd = daySchema.safeParse(readField('SUPPORT_END')).data;
+    return { id, ...omitUndefined({ versionId: readField('VERSION_ID'), codename: readField('VERSION_CODENAME'), base, supportEnd }) };
   },
 );
 

@@ -96,6 +96,7 @@ const rowSchema = z.object({
       readAtMs: timeMs,
       isCommandOnly: z.literal(true).exactOptional(),
       listsFetchedAtMs: queryResult(timeMs),
+      missingFixSource: z.object({ why: text, fix: advice.exactOptional() }).exactOptional(),
       updates: references,
       unnamedUpdates: count.exactOptional(),
       marksNoFixes: z.literal(true).exactOptional(),

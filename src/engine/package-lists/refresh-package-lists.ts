@@ -117,7 +117,7 @@ export async function refreshHostLists(
   const isNode = known.cluster.nodes.some((node) => node.name === name);
   const isTolerated = failure !== undefined && (!isNode || (await canNodeDoWithout(failure, hostShell, known.cluster)));
   if (result.value === undefined || isTolerated)
-    await recordBrokenRepositories(name, findMachineRecord(known.records, name), failure, ports, known.cluster);
+    await recordBrokenRepositories(hostShell, findMachineRecord(known.records, name), failure, ports, known.cluster);
   return knownValue(result.value && { ...result.value, isTolerated });
 }
 

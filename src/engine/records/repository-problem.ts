@@ -1,4 +1,5 @@
 /** Keeps the broken repositories of a machine in its record, whoever has refreshed its package lists. */
+import type { HostShell } from '../../clients/core/command.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { findMachineRecord, type MachineRecord } from '../../model/records/machine-record.ts';
 import { formatShortList } from '../../model/text/format.ts';
@@ -8,8 +9,7 @@ import { withholdingTexts } from '../../model/rejected-versions/rejection-text.t
 import type { BrokenRepositories } from '../../clients/apt/broken-repositories.ts';
 import { toAdviceSteps } from '../../model/text/advice-steps.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
-import { isRepositoryGone } from '../../clients/apt/outages.ts';
-import { describeEndedRelease } from '../inventory/ended-release.ts';
+import { findEndedRelease } from '../inventory/ended-release.ts';
 
 export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'renamed' | 'areOthersRefreshed'> {
   readonly cause: string;
@@ -23,15 +23,17 @@ export interface RepositoryFailure extends Pick<BrokenRepositories, 'names' | 'r
  * @returns False if the record could not be stored.
  */
 export async function recordBrokenRepositories(
-  title: string,
+  hostShell: HostShell,
   known: MachineRecord | undefined,
   failure: RepositoryFailure | undefined,
   ports: Pick<Ports, 'store' | 'clock'>,
   cluster: ClusterState,
 ): Promise<boolean> {
   if (failure === undefined && known?.brokenRepositories === undefined) return true;
-  const ended = failure !== undefined && isRepositoryGone(failure.cause) ? await describeEndedRelease(title, ports) : undefined;
-  const faults = describeFaults(failure, known, ended, ports.clock.now());
+  const title = hostShell.host.name;
+  // The end of a release is reported already, and its upgrade is the only repair.
+  const isAbsorbed = failure !== undefined && (await findEndedRelease(hostShell, ports)) !== undefined;
+  const faults = describeFaults(isAbsorbed ? undefined : failure, known, ports.clock.now());
   const apply = (record: MachineRecord): MachineRecord => ({ ...record, brokenRepositories: failure?.names, ...faults });
   const update = (records: readonly MachineRecord[]): readonly MachineRecord[] => {
     const own = findMachineRecord(records, title);
@@ -44,7 +46,6 @@ export async function recordBrokenRepositories(
 function describeFaults(
   failure: RepositoryFailure | undefined,
   known: MachineRecord | undefined,
-  endOfSupport: string | undefined,
   nowMs: number,
 ): Pick<MachineRecord, 'outage' | 'repositoryFault'> {
   if (failure?.isOutage === true && !failure.areOthersRefreshed) {
@@ -52,8 +53,8 @@ function describeFaults(
     return { outage: { cause: `it reaches no repository (${failure.cause})`, advice, sinceMs: known?.outage?.sinceMs ?? nowMs } };
   }
   const repositoryFault = failure && {
-    cause: `${endOfSupport === undefined ? '' : `${endOfSupport}, and `}it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
-    advice: toAdviceSteps(endOfSupport === undefined ? describeRemedy(failure) : 'upgrade it to a supported release'),
+    cause: `it gets no updates from ${formatShortList(failure.names)} (${failure.cause})`,
+    advice: toAdviceSteps(describeRemedy(failure)),
     sinceMs: known?.repositoryFault?.sinceMs ?? nowMs,
   };
   return { outage: undefined, repositoryFault };

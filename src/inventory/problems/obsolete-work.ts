@@ -3,6 +3,7 @@ import { findSchedule } from '../../config/schedules.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Inventory, InventoryRow, PendingUpdate } from '../../model/inventory/inventory.ts';
+import { hasSupportEnded } from '../../model/inventory/status.ts';
 import type { MachineRecord } from '../../model/records/machine-record.ts';
 import type { UnfinishedWork } from '../../model/records/turn-facts.ts';
 import { formatScheduleOption } from '../../model/schedules/run-schedule.ts';
@@ -21,6 +22,7 @@ export function endObsoleteWork(
   const row = rows.find((other) => (guest === undefined ? other.title === title : other.vmid === guest.vmid));
   const isUnwatched = row?.enrolled === false;
   const isRemoved = row === undefined && !stages.later.some((stage) => stage.listConfiguredMachines?.(config, cluster)?.includes(title));
+  const hasEnded = hasSupportEnded(row?.release?.supportEndsOn, cluster.takenAtMs);
   const isObsolete = ({ work, result, schedule: name, isRefreshFailure }: UnfinishedWork): boolean => {
     if (isUnwatched) return result === 'skipped';
     if (row !== undefined && work === 'command') return row.readError === undefined && row.hasUpdateCommand !== true;
@@ -41,8 +43,10 @@ export function endObsoleteWork(
     ...record,
     unfinished: unfinished.flatMap((work) => (isObsolete(work) ? [] : { ...updateCause(work, row, record), isUnwatched })),
     unconfirmedSchedule: unfinished.filter(isObsolete).find(({ result }) => result === 'skipped')?.schedule ?? unconfirmedSchedule,
-    // The package lists of such a machine are no longer refreshed.
-    ...(isUnwatched || isRemoved || row?.reading?.isCommandOnly === true ? { repositoryFault: undefined, outage: undefined } : {}),
+    // The end of a release absorbs the errors of its repositories. The other machines' package lists are no longer refreshed.
+    ...(hasEnded || isUnwatched || isRemoved || row?.reading?.isCommandOnly === true
+      ? { repositoryFault: undefined, outage: undefined }
+      : {}),
   };
 }
 

@@ -15,6 +15,9 @@ export type SupportEndDates = ReadonlyMap<string, string>;
 export interface OsVersion {
   readonly id: string;
   readonly versionId?: string;
+  readonly codename?: string;
+  /** The release on which a derivative is based, if it names one. */
+  readonly base?: { readonly id: 'debian' | 'ubuntu'; readonly codename: string };
   /** The value of `SUPPORT_END`, which few distributions set. */
   readonly supportEnd?: string;
 }
@@ -41,6 +44,7 @@ const builtInDates: SupportEndDates = new Map(
     'alpine 3.23': '2027-11-01',
     'alpine 3.24': '2028-06-01',
     'centos 8': '2024-05-31',
+    'centos 9': '2027-05-31',
     'fedora 42': '2026-05-27',
     'fedora 43': '2026-12-09',
     'fedora 44': '2027-06-02',
@@ -64,6 +68,16 @@ export function findOsSupportEnd({ id, versionId = '', supportEnd }: OsVersion, 
   const [major = '', minor] = versionId.split('.');
   const release = id === 'ubuntu' || id === 'alpine' ? `${major}.${minor}` : major;
   return lookUp(id === 'raspbian' ? 'debian' : id, release, new Map([...builtInDates, ...distroInfo]), nowMs);
+}
+
+/**
+ * Returns when the oldest of these branches of Alpine's `community` repository ends, which it does with the next release. Alpine releases
+ * an even version by June and an odd one by December, such as 3.22 and 3.23 in 2025.
+ */
+export function findCommunitySupportEnd(branches: readonly string[]): SupportEnd | undefined {
+  const [minor] = branches.flatMap((branch) => (branch.startsWith('3.') ? Number(branch.slice(2)) : [])).sort((a, b) => a - b);
+  if (minor === undefined) return undefined;
+  return { supportEndsOn: `${2014 + Math.ceil(minor / 2)}-${minor % 2 === 0 ? '12-31' : '06-30'}`, mayHaveEndedEarlier: true };
 }
 
 function lookUp(product: string, release: string, dates: SupportEndDates, nowMs: number): SupportEnd {

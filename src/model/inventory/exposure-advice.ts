@@ -8,6 +8,7 @@ import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import type { Judgement } from './exposure-rule.ts';
 import { describeExposure } from './exposure-text.ts';
 import type { InventoryRow } from './inventory.ts';
+import { findFixSourceAdvice } from './status.ts';
 
 type Explanation = readonly [summary: string, advice: RichText];
 
@@ -84,7 +85,7 @@ export function explainExposure(
           rich`to restart it: ${cmd`proxroll run --reboot-only ${target}`}`,
       ];
     case 'unreadable':
-      return [what, row.skipReason?.fix ?? details];
+      return [what, (exposure.kind === 'unreadable' && findFixSourceAdvice(row, exposure.why)) || (row.skipReason?.fix ?? details)];
     case 'rejected':
     case 'withheld':
       return exposure.kind === 'withheld'

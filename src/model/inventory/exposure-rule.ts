@@ -13,7 +13,7 @@ import type { HoldPeriod } from '../holds-and-freezes/holds-and-freezes.ts';
 import { listExposures, type Exposure } from './exposure.ts';
 import type { ExposureCause, ExposureLevel } from './exposure-verdict.ts';
 import { getInventoryRowId, type InventoryRow } from './inventory.ts';
-import { isRecent } from './status.ts';
+import { findFixSourceAdvice, isRecent } from './status.ts';
 import { hasRunLately, isBetweenUses, regularUseMs, wasStartedWithin } from './part-time-guests.ts';
 
 const dayMs = 86_400_000;
@@ -116,8 +116,10 @@ function decideByTimetable(exposure: Exposure, row: InventoryRow, fromMs: number
   const countsFromMs = isExcusedByNewTimetable(exposure, row, facts) ? nowMs : fromMs;
   const schedules = facts.schedules.map((schedule) => skipApprovedRun(schedule, countsFromMs));
   const run = findEndingRun(exposure, row, countsFromMs, { ...facts, schedules });
-  const deadlineMs =
-    run === undefined ? countsFromMs + graceWithoutRunMs : Math.max(run.atMs, run.schedule.continuesAtMs ?? 0) + graceAfterRunMs;
+  // Unlike an outage, a missing repository does not pass by itself, and no run is worth waiting for.
+  const graceMs =
+    exposure.kind === 'unreadable' && findFixSourceAdvice(row, exposure.why) !== undefined ? graceAfterRunMs : graceWithoutRunMs;
+  const deadlineMs = run === undefined ? countsFromMs + graceMs : Math.max(run.atMs, run.schedule.continuesAtMs ?? 0) + graceAfterRunMs;
   const cause = findCause(exposure, row, run, facts);
   // A schedule that covers the machine but never starts is a mistake.
   const isLeftToOwner = cause === 'unscheduled' && !schedules.some(({ installs }) => installs);

@@ -40,15 +40,17 @@ export function findExposure(row: InventoryRow, nowMs: number): Exposure | undef
 /** Returns one exposure for each reason, oldest first. A machine that is stopped or unreadable keeps the fixes that it last lacked. */
 export function listExposures(row: InventoryRow, nowMs: number): readonly Exposure[] {
   const missing = listMissingFixes(row);
-  return [
-    ...listEndOfSupport(row, nowMs),
-    ...listUndoneFixes(row),
-    ...missing,
-    ...listPossibleFixes(row, missing),
-    ...listUnreadable(row, nowMs),
-  ]
+  const ended = listEndOfSupport(row, nowMs);
+  return [...ended, ...listUndoneFixes(row), ...missing, ...listPossibleFixes(row, missing), ...listUnreadable(row, nowMs)]
+    .filter((exposure) => ended.length === 0 || !comesFromRepository(exposure, row))
     .map((exposure) => ({ ...exposure, sinceMs: Math.min(exposure.sinceMs, nowMs) }))
     .sort((a, b) => a.sinceMs - b.sinceMs);
+}
+
+/** The repositories of a release disappear or expire after its end, and only the upgrade that its end calls for repairs that. */
+function comesFromRepository(exposure: Exposure, { readError, lastListRefresh, reading }: InventoryRow): boolean {
+  if (exposure.kind === 'withheld') return exposure.cause === 'broken-repository';
+  return exposure.kind === 'unreadable' && readError === undefined && (lastListRefresh?.error ?? reading?.missingFixSource) !== undefined;
 }
 
 function listEndOfSupport({ release }: InventoryRow, nowMs: number): readonly Exposure[] {

@@ -151,10 +151,12 @@ export interface UpdateReading {
   readonly readAtMs: number;
   /** True with `upgrade: command`. The machine has answered, but its updates are unknown, apart from any in `unnamedUpdates`. */
   readonly isCommandOnly?: true;
-  /** True if the package manager identifies no security fixes, so that any update may be one. */
+  /** True if the machine's repositories identify no security fixes, so that any update may be one. */
   readonly marksNoFixes?: true;
   /** When the machine last fetched its package lists. Old lists hide updates, however recent the reading is. */
   readonly listsFetchedAtMs: QueryResult<number>;
+  /** This is set if no repository of the machine can show which security fixes it lacks. */
+  readonly missingFixSource?: MissingFixSource;
   /** Every available update, including those that are withheld or that the configuration leaves out. */
   readonly updates: readonly PendingUpdate[];
   /** The number of pending updates that are not in `updates`, because the machine's package manager gives proxroll only a count. */
@@ -175,6 +177,11 @@ export interface UpdateReading {
   readonly kernelPin?: OutdatedKernelPin;
   /** The rejected versions that the machine still has. The field is missing if there are none. */
   readonly rejectedVersions?: readonly string[];
+}
+
+export interface MissingFixSource {
+  readonly why: string;
+  readonly fix?: RichText;
 }
 
 export interface KeptBackFix extends Pick<PendingUpdate, 'name' | 'from' | 'to'> {

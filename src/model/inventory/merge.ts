@@ -23,11 +23,11 @@ import { hasRunLately } from './part-time-guests.ts';
  * repository, so their other updates are known not to be security fixes. Proxmox and other vendors use one repository for everything, so
  * their updates may remain unclassified.
  *
- * @param marksSecurityUpdates - True if the package manager identifies the security updates of all repositories, as dnf does.
+ * @param hasAdvisory - True if one of dnf's advisories describes the update.
  */
-export function classifyUpdate(change: PackageChange, marksSecurityUpdates = false): UpdateClass {
+export function classifyUpdate(change: PackageChange, hasAdvisory = false): UpdateClass {
   if (isSecurityUpdate(change)) return 'security';
-  return marksSecurityUpdates || /^(Debian|Ubuntu):/.test(change.origin) ? 'other' : 'unclassified';
+  return hasAdvisory || /^(Debian|Ubuntu):/.test(change.origin) ? 'other' : 'unclassified';
 }
 
 /**

@@ -4,6 +4,7 @@ import type { FixHistory, Inventory, InventoryRow, UpdateReading } from './inven
 import type { OutdatedKernelPin } from '../kernels/kernel-pin.ts';
 import { measureAge } from '../time/age.ts';
 import type { MachineProblem } from '../records/open-problems.ts';
+import type { RichText } from '../text/rich-text.ts';
 import { stripArchitecture } from '../packages/package-set.ts';
 
 /** The statuses, worst first. Only `up-to-date` may be shown as healthy. */
@@ -194,6 +195,8 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   const whyStale = explainStalePackageLists(listsFetchedAtMs, nowMs);
   // Old package lists can hide updates, but the security updates that they do show are real.
   if (whyStale !== undefined) return finish(counts.security > 0 ? 'security-updates' : 'stale', { ...observed, whyUnknown: whyStale });
+  if (reading.missingFixSource !== undefined)
+    return finish(counts.security > 0 ? 'security-updates' : 'unknown', { ...observed, whyUnknown: reading.missingFixSource.why });
 
   const current = {
     ...observed,
@@ -209,6 +212,11 @@ export function assessInventoryRow(row: InventoryRow, nowMs: number): AssessedRo
   if (!row.enrolled) return finish('not-enrolled', current);
   if (row.drainedSinceMs !== undefined) return finish('drained', current);
   return finish(row.skipReason === undefined ? 'up-to-date' : 'skipped', current);
+}
+
+/** Returns what gives the machine a source of security fixes, if the lack of one is why they are unknown. */
+export function findFixSourceAdvice({ reading }: InventoryRow, whyUnknown: string | undefined): RichText | undefined {
+  return reading?.missingFixSource?.why === whyUnknown ? reading?.missingFixSource?.fix : undefined;
 }
 
 /**

@@ -51,7 +51,7 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
   'broken-repository': {
     label: 'from a broken repository',
     describeRemedy: () =>
-      rich`if this lasts, repair or remove that repository, but keep those of the distribution; to see the error, on the machine: ${cmd`apt-get update`}`,
+      rich`if this lasts, repair that repository (a third party's can also be removed); to see the error, on the machine: ${cmd`apt-get update`}`,
   },
 };
 

@@ -10,25 +10,26 @@ export const sourceWords: string = `
 /dev/disk/by-id/dm-uuid-mpath /dev/disk/by-label /dev/disk/by-partlabel /dev/disk/by-partuuid /dev/disk/by-uuid /dev/hwrng
 /dev/null /dev/stdin /devices/virtual /dists /dm/name /doing.json /drain /dump /etc /etc/aliases.db /etc/apache2
 /etc/apk/repositories /etc/apk/world /etc/apt /etc/apt/apt.conf.d /etc/apt/keyrings /etc/apt/mirrors /etc/apt/preferences.d
-/etc/apt/sources.list /etc/apt/sources.list.d /etc/apt/sources.list.d/pve-enterprise.sources /etc/apt/trusted.gpg
-/etc/apt/trusted.gpg.d /etc/caddy /etc/corosync/corosync.conf /etc/cron /etc/crontab /etc/default /etc/default/grub /etc/fstab
-/etc/hosts /etc/init.d /etc/kernel/cmdline /etc/kernel/proxmox-boot-pin /etc/kernel/proxmox-boot-uuids /etc/kernel/proxroll-pin
-/etc/lighttpd /etc/localtime /etc/mail /etc/needrestart/conf.d/proxroll.conf /etc/network/interfaces /etc/network/interfaces.d
-/etc/network/interfaces.d/sdn /etc/network/interfaces.new /etc/nginx /etc/os-release /etc/php/8.2 /etc/php/8.4 /etc/pki
-/etc/postfix /etc/proxpatch/config.yaml /etc/proxpatch/proxpatch.yaml /etc/proxroll /etc/proxroll/config.yaml /etc/proxroll/hold
-/etc/proxroll/maintenance /etc/pve /etc/pve/.members /etc/pve/.rrd /etc/pve/.version /etc/pve/.vmlist /etc/pve/ceph.conf
-/etc/pve/corosync.conf /etc/pve/datacenter.cfg /etc/pve/firewall /etc/pve/ha /etc/pve/ha/manager_status /etc/pve/ha/resources.cfg
-/etc/pve/local /etc/pve/nodes /etc/pve/priv/lock /etc/pve/priv/lock/proxroll /etc/pve/priv/proxroll-holder.json
-/etc/pve/priv/proxroll-restore /etc/pve/proxroll-rejections.json /etc/pve/user.cfg /etc/resolv.conf /etc/runlevels/boot
-/etc/runlevels/default /etc/runlevels/sysinit /etc/ssh/ssh_known_hosts /etc/subscription /etc/supervisor /etc/sysctl.conf
-/etc/sysctl.conf.dpkg-bak /etc/sysctl.d /etc/sysctl.d/99-local.conf /etc/systemd/network /etc/systemd/system
-/etc/systemd/system/sockets.target.wants /etc/vzdump.conf /etc/yum.repos.d /feature /g /gm /ha-on /has /home /i.exec /i.test
-/ib_logfile /io.containerd.metadata.v1.bolt /io.containerd.snapshotter.v1.overlayfs/metadata.db /issue /journal.jsonl /key.pem
-/kills.json /late-damage.json /lib/modules /lib/systemd/system /log /lost-journal /lrm_status /lxc /maintenance-off /message
-/metrics /migrate /mnt/data/proxroll-update /mnt/pve /mnt/saved /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions
-/nonexistent /nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /pg_wal /plan /proc
-/proc/1/stat /proc/cpuinfo /proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/mounts /proc/net/arp /proc/net/rpc/nfsd
-/proc/net/unix /proc/self /proc/self/fd/3 /proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats
+/etc/apt/sources.list /etc/apt/sources.list.d /etc/apt/sources.list.d/00 /etc/apt/sources.list.d/pve-enterprise.sources
+/etc/apt/trusted.gpg /etc/apt/trusted.gpg.d /etc/caddy /etc/corosync/corosync.conf /etc/cron /etc/crontab /etc/default
+/etc/default/grub /etc/fstab /etc/hosts /etc/init.d /etc/kernel/cmdline /etc/kernel/proxmox-boot-pin
+/etc/kernel/proxmox-boot-uuids /etc/kernel/proxroll-pin /etc/lighttpd /etc/localtime /etc/mail
+/etc/needrestart/conf.d/proxroll.conf /etc/network/interfaces /etc/network/interfaces.d /etc/network/interfaces.d/sdn
+/etc/network/interfaces.new /etc/nginx /etc/os-release /etc/php/8.2 /etc/php/8.4 /etc/pki /etc/postfix /etc/proxpatch/config.yaml
+/etc/proxpatch/proxpatch.yaml /etc/proxroll /etc/proxroll/config.yaml /etc/proxroll/hold /etc/proxroll/maintenance /etc/pve
+/etc/pve/.members /etc/pve/.rrd /etc/pve/.version /etc/pve/.vmlist /etc/pve/ceph.conf /etc/pve/corosync.conf
+/etc/pve/datacenter.cfg /etc/pve/firewall /etc/pve/ha /etc/pve/ha/manager_status /etc/pve/ha/resources.cfg /etc/pve/local
+/etc/pve/nodes /etc/pve/priv/lock /etc/pve/priv/lock/proxroll /etc/pve/priv/proxroll-holder.json /etc/pve/priv/proxroll-restore
+/etc/pve/proxroll-rejections.json /etc/pve/user.cfg /etc/resolv.conf /etc/runlevels/boot /etc/runlevels/default
+/etc/runlevels/sysinit /etc/ssh/ssh_known_hosts /etc/subscription /etc/supervisor /etc/sysctl.conf /etc/sysctl.conf.dpkg-bak
+/etc/sysctl.d /etc/sysctl.d/99-local.conf /etc/systemd/network /etc/systemd/system /etc/systemd/system/sockets.target.wants
+/etc/vzdump.conf /etc/yum.repos.d /feature /g /gm /ha-on /has /home /i.exec /i.test /ib_logfile /io.containerd.metadata.v1.bolt
+/io.containerd.snapshotter.v1.overlayfs/metadata.db /issue /journal.jsonl /key.pem /kills.json /late-damage.json /lib/modules
+/lib/systemd/system /log /lost-journal /lrm_status /lxc /main /maintenance-off /message /metrics /migrate
+/mnt/data/proxroll-update /mnt/pve /mnt/saved /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent
+/nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /pg_wal /plan /proc /proc/1/stat
+/proc/cpuinfo /proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/mounts /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix
+/proc/self /proc/self/fd/3 /proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats
 /proc/sys/kernel/bootloader_type /proc/sys/kernel/kexec_load_disabled /proc/sys/kernel/panic /proc/sys/kernel/random/boot_id
 /proc/uptime /prove /proxroll-maintenance.conf /proxy/network /qemu /qemu-server /reboot /recipe /reject /restart /resume-attempt
 /return /root /root/.ssh/id_ed25519 /root/.ssh/id_rsa /root/.ssh/known_hosts /rootfs /run /run/openrc /run/openrc/started
@@ -69,22 +70,22 @@ alertname alerts all all-except alloc allow allow-downgrades allow-insecure allo
 allows allowunauthenticated almost alone alongside alpine already already-rolled-back already-there alrm also alter alternative
 although always ambiguous amd amd-sev amd64 amd64-microcode among amount amp an ana and anew announce announced announces another
 ansi_colors_disabled answer answered answering answers any any-plan anything anyway aof apache apart api api.err.devicebusy
-api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-refresh apk-times
-apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval approve approved
-approved-plans approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-get apt-holds apt-mark apt-pins apt-policy
-apt-status apt.conf apt_config arch architecture archive archive-space archive_prefix archives are args argument arguments argv
-arm arm-ha arm-wake-timer around array arrive arrived as aside ask asked asked-by askedatms asks assert assign assistant
-assume-yes assumeno async at at-once at-work atms attached attempt attempts attention attributes audit auth auth_insecure
-auth_insecure_client_key_type auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed auth_insecure_keys_allowed
-auth_insecure_keys_creatable auth_insecure_rotating_service_key_type auth_insecure_service_key_type auth_insecure_service_tickets
-authentication authority authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance auto-restart auto-submitted
-autoclean autofs automatic automatically automount autoremove autostart autostart-off autostart-on avail available avoid avoids
-await awaiting-start awaitingrestart awake away awk b back backed background backing backports backup backup-server backups
-backups.newest bacula bacula-director bad balancer balancer-off balancer-on balancer.failed balancers balloon base base-files
-base-time base64 based baseline bash basic basicconstraints batch be bearer became because become becomes been before
-before-debian before-node before-nodes began begin begin-disruption begin-guest-rollback begin-rollback beginning begins begun
-behind being belong belongs below beside besides best between beyond-rollback bin binaries binary bind bind-mount bios bits blk
-block block-size blocked blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized
+api.err.loginrequired api.err.nopermission api.err.nositecontext api.err.ubic2fatokenrequired apk apk-pins apk-policy apk-refresh
+apk-times apk-upgrade appear appeared appears application applications applied applies apply applychanges applying approval
+approve approved approved-plans approved.json apt apt-cache apt-config apt-daily-upgrade.timer apt-dates apt-get apt-holds
+apt-mark apt-pins apt-policy apt-status apt.conf apt_config arch architecture archive archive-space archive_prefix archives are
+args argument arguments argv arm arm-ha arm-wake-timer around array arrive arrived as aside ask asked asked-by askedatms asks
+assert assign assistant assume-yes assumeno async at at-once at-work atms attached attempt attempts attention attributes audit
+auth auth_insecure auth_insecure_client_key_type auth_insecure_global_id_reclaim auth_insecure_global_id_reclaim_allowed
+auth_insecure_keys_allowed auth_insecure_keys_creatable auth_insecure_rotating_service_key_type auth_insecure_service_key_type
+auth_insecure_service_tickets authentication authority authoritykeyidentifier authorized_keys auto auto-generated auto-rebalance
+auto-restart auto-submitted autoclean autofs automatic automatically automount autoremove autostart autostart-off autostart-on
+avail available avoid avoids await awaiting-start awaitingrestart awake away awk b back backed background backing backports backup
+backup-server backups backups.newest bacula bacula-director bad balancer balancer-off balancer-on balancer.failed balancers
+balloon base base-files base-time base64 based baseline baseos bash basic basicconstraints batch be bearer became because become
+becomes been before before-debian before-node before-nodes began begin begin-disruption begin-guest-rollback begin-rollback
+beginning begins begun behind being belong belongs below beside besides best between beyond-rollback bin binaries binary bind
+bind-mount bios bits blk block block-size blocked blocker blocking-ha-resources blocks bluefs_spillover bluestore_bluefs_oversized
 bluestore_disk_size_mismatch bluestore_free_fragmentation bluestore_legacy_statfs bluestore_no_compression
 bluestore_no_per_pg_omap bluestore_no_per_pool_omap bluestore_slow_op_alert bmessage bold bolt boltdb bond bookmark bookmarks
 bookworm boolean boot boot-facts boot-loader boot-partitions boot-space bootable bootable.known bootable.value bootablekernels
@@ -109,7 +110,7 @@ completions component components compose compress concat conditiontimestamp conf
 config.yaml config_version configs configuration configure configured configuredlinks configuredname configuring confirm confirmed
 confirming conflict conflicting conflicts connect connect-timeout connected connecting connection connections consider considers
 console consoles const consumers-stopped cont contact contain container containers contains content content-dirs
-content-disposition content-type continue continues contradicts control controller convenient convert copied copies copy
+content-disposition content-type continue continues contradicts contrib control controller convenient convert copied copies copy
 copy-web-certificate copy.checked copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config
 corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost
 costly could count counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created
@@ -128,30 +129,30 @@ determine determined dev device device-roles device-stats devices devmgr df did 
 differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname disable disable-locks
 disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards disconnected disconnects discord
 discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids dismiss dismissal dismissals.json dismissed
-disrupt disruption disrupts dist dist-upgrade distribution distro-info-data disturbed dkms dl dm dmar dmesg dnf dnf-refresh
+disrupt disruption disrupts dist dist-upgrade distribution distro-info-data dists disturbed dkms dl dm dmar dmesg dnf dnf-refresh
 dnf-streams dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot
 dovecot-core down down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream
 downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused
 drained draining drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped
 dropped-drain dropped-hook dry dry-run dsa duckdb due duke dumb dump duplicate durations during dynamic e eacces each earlier
-earlier-run early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edit edited
-ef efbig effect efi egg eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit emptied empty
-emptying en en-gb enable enabled enabled-runtime enabling encrypted encryption end end-of-support ended ending ends enforcing
-enlarge enoent enotdir enough enrolled ensurepip enter entering enterprise entries entry entrypoint env environ environment
-environments eof eol eol-lts eol-server epoch epochnum eq eqs equals err err-data err-truncated error error-on errors es esac
-essential established estimate estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event events ever
-every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded excludedpaths
-excludes excluding exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart executable
-execute executed executes executing exist exists exit exitcode exited expand expands expect expected expects expire expired
-expires explain export exporter exporter-flag exporter_build_info exporters exposes exposure exposure.json ext4 extendedkeyusage
-extension extensions external extfile extra extra-time extractconfig f f1 f3 f6 f77379a8490b408bbe5f6940505a777b fabrics fact
-facts fail failback failed failed-elsewhere failed-kernel failed-later failed-service failed-starts failed-unchanged failed-units
-failedunits failing fails failsafe failure failures fall fallback fallen falls false far faster fat fault faults fdb feature
-features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures file
-file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror fill
-filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing fired
-firewall firing firmware firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken fixed
-fixes fixing flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for
+earlier-run early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edge edit
+edited ef efbig effect efi egg eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit
+emptied empty emptying en en-gb enable enabled enabled-runtime enabling encrypted encryption end end-of-support ended ending ends
+enforcing enlarge enoent enotdir enough enrolled ensurepip enter entering enterprise entries entry entrypoint env environ
+environment environments eof eol eol-lts eol-server epoch epochnum eq eqs equals err err-data err-truncated error error-on errors
+es esac essential established estimate estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event
+events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded
+excludedpaths excludes excluding exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart
+executable execute executed executes executing exist exists exit exitcode exited expand expands expect expected expects expire
+expired expires explain export exporter exporter-flag exporter_build_info exporters exposes exposure exposure.json ext4
+extendedkeyusage extension extensions external extfile extra extra-time extractconfig f f1 f3 f6 f77379a8490b408bbe5f6940505a777b
+fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-later failed-service failed-starts failed-unchanged
+failed-units failedunits failing fails failsafe failure failures fall fallback fallen falls false far faster fat fault faults fdb
+feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures
+file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror
+fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing
+fired firewall firing firmware firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken
+fixed fixes fixing flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for
 forbidden forbids force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot
 foreign.unparsable foresee foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth
 fragmentpath free free-space freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype
@@ -220,7 +221,7 @@ minute minutes mirror mirrors misplaced miss missed missing missing.has missingf
 mkfifo mktemp mmin mode model models modify modularitylabel module modules modules-3.11.txt modules.order moment mon
 mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount
 mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart
-multipath multipathd must muted mv my n n1 naccept name name-server name.key named namei namely nameopt names namescves
+multipath multipathd multiverse must muted mv my n n1 naccept name name-server name.key named namei namely nameopt names namescves
 narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices needless needrestart needrestart-ver needs
 needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net net_id net_setup_link netstat
 network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel new_kernel
@@ -231,36 +232,37 @@ no-options no-pager no-quorum no-refresh no-release-info no-remove no-return no-
 no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody
 nocanonicalize node node-affinity node-driver node-health node-id node-maintenance node-rollback node.done node.drained node.js
 node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port
-nodev nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-loopback none nonemptylines noninteractive
-noout noproxy nor norebalance norecover normal normally noscrub nosnaptrim nosuffix nosuid nosymfollow not not-after
-not-allowed-nodes not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded not-found not-here not-installed
-not-mounted not-now not-own not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template nothing
-nothing-to-do nothing-to-report notice notieragent notification notifications notify notime notimp notmounted noup nouveau now npm
-npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns
-ntfy ntpsynchronized nul null number numbered numeric nuser-agent nvidia nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object
-object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of off off-during-runs
-off-node offer offered offers offline offline-migration offset often ok ok-to-stop old old-kernel old_crush_straw_calc_version
-old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure on-link on_repository_change
-onbehalfof onboot oncalendar once one one-time ones online only only-older only-upgrade onto oom open open-problem opened openldap
-openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating operation operations operator
-opt option optional options options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin
-original originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan
-osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data
-out-of-data-space out-of-support out-truncated out_of_data outage outcome outdated outform outlet outlets output output-fields
-output-format outside outstanding over overdue overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service
-ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256 pacific package package-hold package-lists package-upgrade
-package-versions packages packages.added pacman page paid panic parameter parent parse parsed parselineafter part partial
-partially partition partitions partitions.length partlabel partly parts partuuid pass pass-stdin passed passed-through passes
-passin passing passphrase passthrough passwd password past past-upgrades patch patchable patched patches patching path
-path.replaceall paths pause pause-and-cancel pause-between pause.requested paused paused-run pauseerror pauserd pauses pausewr pbs
-pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period periodic perl permanently
-permission permissions persists person personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed
-pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8
-php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned
-pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey
-pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork
-planner plans platform please plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled
-pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
+nodev nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-free non-free-firmware non-loopback none
+nonemptylines noninteractive noout noproxy nor norebalance norecover normal normally noscrub nosnaptrim nosuffix nosuid
+nosymfollow not not-after not-allowed-nodes not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded
+not-found not-here not-installed not-mounted not-now not-own not-quorate not-ready not-redundant not-started not-undone not-yet
+note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification notifications notify notime
+notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx
+nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nuser-agent nvidia
+nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_unfound observation observed obstacle obstacles
+occur occurrence octopus od odd of off off-during-runs off-node offer offered offers official offline offline-migration offset
+often ok ok-to-stop old old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc
+omv-salt on on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online
+only only-older only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client openssh-server openssl
+openssl.cnf opensuse openwrt operating operation operations operator opt option optional options options.get or order ordered
+orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down
+osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped
+ostype other other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support out-truncated
+out_of_data outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding over overdue
+overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners
+ownnode p p-256 pacific package package-hold package-lists package-upgrade package-versions packages packages.added pacman page
+paid panic parameter parent parse parsed parselineafter part partial partially partition partitions partitions.length partlabel
+partly parts partuuid party pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd password
+past past-upgrades patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel pause-between
+pause.requested paused paused-run pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer
+peer-client peer-disk pem pending per perhaps period periodic perl permanently permission permissions persists person
+personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming
+pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm
+php8.4 phrase physical pib pick picks pid pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin
+pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places
+plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please plugged plus
+pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
+pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
 pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive posix possible possible-failure
 possibly possibly-worse post post-invoke post-invoke-success postgres postgresql postgresql-17 postinst postpone postponed power
 power-cycle ppid pr pre-invoke precheck precondition preconditions predict pref prefer preferences preferencesparts prefers
@@ -365,26 +367,26 @@ unattended-upgrades unattended-upgrades.service unattended_upgrades unauthorised
 unavailable_storages uncertain unchanged unchecked unchecked_storage unclassified unclear unconfirmed undecided undef undeletable
 under under-way understood undo undo.failed undoes undoing undone undrain undrain.not-ready unexpected unexpectedly unexplained
 unfinished unfinished-run unfinished-snapshot unfixed unhealthy unheard unhold unidentified-storage unifi uninstall unit unit-end
-unit-log unitfilestate units unix unknown unknown-package unknownvalue unless unlimited unlisted unload unlock unlock-and-remove
-unlocked unlocks unlogged unmarked unmask unmasked unmount unmounted unnamed unpacked unpacking unparsableoutputerror unpatched
-unpin unpin-kernel unpinned-interfaces unplanned unprivileged unprotected unproven unreachable unread unread-changelog unreadable
-unreadablestateerror unrecognised unrecorded-kill unsafe unscheduled unseen unselected unset unset-group unsetting unstable
-unsuitable unsupported untested until until-acting until-resumed untilms untold untouched untried unusable unused unverified up
-up-again up-to-date update update-app update-command update-grub update-initramfs update-state update-trials update-trials.json
-updatecerts updatecommand updated updateinfo updates updates.newer upgrade upgrade.deadline upgrade.failed upgrade.incomplete
-upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate urgent uris url us usable usage usb
-usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation user userrefs users userspacetimestampmonotonic uses
-usesdatabases using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util uuid v vacuum-size valid validated
-value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose verification verified verified-update
-verify verifying version version.rejected version_codename version_id versions veth vga vgname vgpu view virtiofs virtual
-visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vma vmgenid vmid vmids vmlist vms vnc
-vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate vzdestroy vzdump
-vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited waitforall waiting
-waits waived wake-at wake-server wakes wal want wanted wantedby wants warn warned warning warning..warning warnings warns was
-watch watchdog watched watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed wednesday week
-weekly weeks went went-down were wg what when when-needed when-rebooting whenever where whereas whether which whichever while
-white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252 with
-with-colons with-its-node with-local-disks with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw
+unit-log unitfilestate units universe unix unknown unknown-package unknownvalue unless unlimited unlisted unload unlock
+unlock-and-remove unlocked unlocks unlogged unmarked unmask unmasked unmount unmounted unnamed unpacked unpacking
+unparsableoutputerror unpatched unpin unpin-kernel unpinned-interfaces unplanned unprivileged unprotected unproven unreachable
+unread unread-changelog unreadable unreadablestateerror unrecognised unrecorded-kill unsafe unscheduled unseen unselected unset
+unset-group unsetting unstable unsuitable unsupported untested until until-acting until-resumed untilms untold untouched untried
+unusable unused unverified up up-again up-to-date update update-app update-command update-grub update-initramfs update-state
+update-trials update-trials.json updatecerts updatecommand updated updateinfo updates updates.newer upgrade upgrade.deadline
+upgrade.failed upgrade.incomplete upgrade_also upgraded upgrades upgrading upheldby upid uplink upload uptime uptimes uptodate
+urgent uris url us usable usage usb usb-storage usb.cfg use use-pty used used-approval.json usedbyrefreservation user userrefs
+users userspacetimestampmonotonic uses usesdatabases using usr usual usually usw utc utc0 utf-16 utf-16le utf-8 utf16le utf8 util
+uuid v vacuum-size valid validated value vanished var variable variables vcpus ve vendor venv venv-system venv-user verbose
+verification verified verified-update verify verifying version version.rejected version_codename version_id versions veth vga
+vgname vgpu view virtiofs virtual visibility visible vlan-raw-device vm vm-monitor vm.guestagent vm.monitor vm_memory vma vmgenid
+vmid vmids vmlist vms vnc vnets.cfg void volatile volume volumes vote votes votes-overridden votes-unknown voting vyos vz vzcreate
+vzdestroy vzdump vzdump.conf vzdump.cron vzmigrate vzshutdown vzstart vztmpl w wait wait-cancelled wait_for wait_for_all waited
+waitforall waiting waits waived wake-at wake-server wakes wal want wanted wantedby wants warn warned warning warning..warning
+warnings warns was watch watchdog watched watching way ways wc wd web web-interface web.listen-address webhook webserviceerror wed
+wednesday week weekly weeks went went-down were wg what when when-needed when-rebooting whenever where whereas whether which
+whichever while white_check_mark who whole whose why why-not wildcards will winding-down window window.closed windows windows-1252
+with with-colons with-its-node with-local-disks with-new-pkgs with-schedule with-sig-list with-sizes with_components withdraw
 withdraw-maintenance-request withdrawn withheld withheldcommand withhold within without without-effect word words words.push work
 work-left work-remaining work.postponed work.remaining worked worker workers working workloads works world worse would writable
 write write-code-cache write-rejections writes writing written wrong wrote wt www x x-api-key x-csrf-token x-gotify-key x-pem-file
@@ -399,39 +401,39 @@ addresses addressesOfName advice affectsWholeRun affinity after afterMs afterNod
 alertmanager aliases all allowed allowedDevices allowsDrain alone also answered answers appliedCalendars approval approvalsMs
 approved apt aptHolds archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart atUptimeMs attempts
 authorization automatic available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupJobs
-backupListings backups badKernel balancer balloonBytes baseline before beforeNodes beforeSha256 beganAtMs beganMs beginsAtMs begun
-betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootShares bootSpace booted
-bootedAtS boots boundBytes boundFrom bridges brief broken brokenMachines brokenRepositories builds by byHand bytes cacheBytes
-cachedBytes calendars call called can canaries canary candidate cannotMove capacity cause causeDetails causeIds causes ceph
-cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check checkedAtMs checks chosen
-class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf clones cluster clusterHolds clusterName code
-codename codenames command comment commitsTurn companions completedMachines component components condition config configKey
-configured configuredLinks configuredName content contentType continuesAtMs controller copied_disks_gib copy copying
-corosyncConfig corosyncLinks corruptBackups count counter counts countsFromMs coverage cpuModel cpuType createdAtMs createdBy
-crmState crs cve cveFixes cves daemons damage damagedNodes data dataAsOfMs dataServer dataset day days deactivateProxlb
-deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description destination detail
-device devices differences digest diskUuids disks dismissal displacedGuests disruption disrupts dkms dkmsName done down dpkgAudit
-draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors earlierVolumes effect end endedAtMs
-endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly except
-excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode expected expectedKernel
+backupListings backups badKernel balancer balloonBytes base baseRepositories baseline before beforeNodes beforeSha256 beganAtMs
+beganMs beginsAtMs begun betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootShares
+bootSpace booted bootedAtS boots boundBytes boundFrom branch bridges brief broken brokenMachines brokenRepositories builds by
+byHand bytes cacheBytes cachedBytes calendars call called can canaries canary candidate cannotMove capacity cause causeDetails
+causeIds causes ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check
+checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf clones cluster
+clusterHolds clusterName code codename codenames command comment commitsTurn companions completedMachines component components
+condition config configKey configured configuredLinks configuredName content contentType continuesAtMs controller copied_disks_gib
+copy copying corosyncConfig corosyncLinks corruptBackups count counter counts countsFromMs coverage cpuModel cpuType createdAtMs
+createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data dataAsOfMs dataServer dataset dates day days
+deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description
+destination detail device devices differences digest diskUuids disks dismissal displacedGuests disruption disrupts dkms dkmsName
+done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors earlierVolumes effect
+end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly
+except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode expected expectedKernel
 expectedVotes expires explanation exporter exposure exposureMs exposures externalFailure facts failback failed failedElsewhere
 failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults faultyPool fetchBytes
 file fileSystem fileSystems files finalUptimeMs findStartAfter finding findings fingerprint finishedUnits firewall firstEntryMs
 firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode followsUp followsUpdates followsUpgrade
 forbiddenTargets formerNames freeBytes freedBytes freeze from fromMinute fromMs fstab gaps gate gateway gid givenUp gone
 groupFlags grub guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown guestsInterrupted ha haLocations
-haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly
-hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages hasMissedStart
-hasMoreCves hasNewerUpdates hasNodeWork hasOtherCause hasOutdatedCeph hasOwnEntrypoint hasPendingVolumes hasRebooted
-hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy history
-hold holds holdsKernel holdsRoot home hook hooks hop host hostKey hostKeys how hugepages id ignoreWindows inQuorum inUseAtMs
-includesKernel incomplete index indirect indispensableHosts inherited injection installFailure installed installedAtS installedOn
-installedVersion installs insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark
-isCertain isChoice isCommandOnly isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged
-isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized
-isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn
-isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost isManual
-isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
+haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasAdvisories hasApprovedWork hasCephServerPackages hasEnded
+hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages
+hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOtherCause hasOutdatedCeph hasOwnEntrypoint hasPendingVolumes
+hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy
+history hold holds holdsKernel holdsRoot home hook hooks hop host hostKey hostKeys how hugepages id ignoreWindows inQuorum
+inUseAtMs includesKernel incomplete index indirect indispensableHosts inherited injection installFailure installed installedAtS
+installedOn installedVersion installs insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway
+isBadTime isBookmark isCertain isChoice isCommandOnly isComplete isConfiguration isContainer isCorrupt isCounted isCutShort
+isDamaged isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage
+isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isHeld
+isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost
+isManual isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
 isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged
 isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated
 isRequestQueued isRequested isReserved isResolved isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine
@@ -448,26 +450,26 @@ longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines
 managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers
 matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop
 mdArrays means members membership memory memoryBytes messageAtMs metadataBytes metadataPercent method microcode migrationNetwork
-minSize minuteOfDay missedShares missesWindow missing missingBytes missingDisks missingFiles missingFix missingImages
-missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes moves ms
-mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart needed
-neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest news
-nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
+minSize minuteOfDay missedShares missesWindow missing missingBytes missingDisks missingFiles missingFix missingFixSource
+missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes
+moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
+needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest
+news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
 nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered
 offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts
-onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs osdStates osds
+onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs os osdStates osds
 osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
 overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes
 password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers
 pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan
 planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition
-preconditions present preventsSuccess priorities priority probes problem problems process processors program protectedGuests
-provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots quorate quorum
-ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue rebootDueSinceMs
-rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted receiver recipe reclaimable
-recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed reinstalls
-rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removal removals removed replaced
-replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request requested
+preconditions present preventsSuccess priorities priority probes problem problems process processors product program
+protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots
+quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
+rebootDueSinceMs rebootLeft rebootOnly rebootReasons rebootRequesters rebootRequired rebootRequiredBy rebooted receiver recipe
+reclaimable recordedChanges redact redundancy redundantVolumes refreshError refreshed refreshedAtMs refused refusedAtMs rehearsed
+reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removal removals removed
+replaced replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request requested
 requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons
 restartRisks restarted restartingUnits restarts restore restores restoresNode result resumedByTimer resumedPauses resumesAtMs
 returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row rows ruleId
@@ -498,45 +500,46 @@ windows withheld withheldCommand without withoutSave withoutSnapshot word words 
 
 export const sourceOutputWords: string = `
 a60b aacraid ab aborting accuracyusec acme acquiredpkglock activity adapter additional aes af84d1bc ahci algorithm aliases alive
-alloc allocate almalinux amdgpu anacron ap apache2 append aptupdate archiveslockedby arcmsr arg arm64 ascii asking askingconffile
-ata atd ate ath atlantic atm attempting authenticamd authorization autoactivation autodetect autodetection autodev autoinstall
-awaited awaitingrollback b6c7 backfill backfilling backoff badkernel bao bare bc bcachefs belongstoongoingturn benchmark bluetooth
-bnx bnxt body bootdisk boringtun br branch brcm brd breaker broadcast bt buffer buffers buildrevertstepid builds bun busybox
-buttons bwlimit bye calendars cali calling calls canceled candidate cared category cc ce cf cfs channel channels children chroot
-ci cilium cipher cksum cleanup click clinfo cloudinit cm cmac cmap cni codenames collections color com comment compilation
-completely condition conffile conffold confidentiality conntrack constraint consult containerd contrib converged couldn counter
-countlines cpg cpio createdby cron crond cs ctdb cuda d800 dac dash dataset datasets davfs dbff dbg de deb13u1 deb13u2 dec
-deferred degree delaying deletearchive deletion denied deno denymode dependent dependents depmod desc destination devel devfs
-devid devtools dfsg dgram di dialect died disconnect diskread diskwrite disperse distribute distutils diversion dlbcps dlstatus
-dma dnf5 dockerd doesn domain don doomed door double downgrading downloadarchives dpkginterruptedmessage dr dracut drivename drm
-dropbear dropins drwxr dst dunknown duration ea ebusy ed edition edk2 efidisk einval el emask embeds encountered encrypted
-encryption endings endpoint endtime engine enp9s0 enumeration environment enx enx02fc00000001 eperm errno errordescription esp
-esps eth eth0 everyday ew ewn exception exfat exim expiration explicitly ext ext2 ext3 extid extract extrainfo f2fs fa fail2ban
-failatconffileprompt failcount faildownload failinpveapthook failwithheldlock falling family fatal faulted faulty fc fe00 fe0f
-fe1982064b14dfae3c61793982de929decab21a4 fe80 feb feff fetchonly fffd ffff fidx field fifo fifty fileid filtered filtering finally
-findindex findmirrorerror findofficialorigin findrepositoryerror findrepositoryof flannel footer forced forcestop forever fork
-formataptsize formatcandidate formatted fpu fragment freebsd freebytes fresh frr fsmap ftp ftpd functioning fuseblk
-fusemountsquery fwbr fwln fwpr general generic genuineintel getarchivefilename getawaitedmachine getcachefreebytes getty gid
-gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion gpu graphical groupname guid gv0 halted handle hard hasintervals
-hassio hastart hastop hc hcd hcl hd hda helper heuristics hi highest hits holders hpsa huge hut hw hyper i0 i386 ib ice ide ids ie
-ieee ifindex ifname ig ii imgdel immediate implementer implementing inbound included incoming incus inet inet6 infiniband ing
-inhibitor initialize initializing initiate initscript inode installkind installpackages insufficient integrity intermediate iohits
-ionice ipcc irq isall isbalancer isbeingundone ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin
-isstoppedfor istakendownbyrun itw ivshmem iwl ixgbe jar java jenkins jfs jobid k3s kcur keepalived keepsmachineoutofservice
-keepsnodeinhamaintenance keptback kkmgt kmg kmod knet ko ksta kthreadd kube kubelet kvstore kworker l10n labels lastsync latencies
-ldb leading leap lease lft lib2to3 lib32 libc libceph libcuda libjvm libnvcuvid libnvoptix libphp8 libproxmox libpve librados
-library librgw libs libsqlite3 libsystemd libtpms0 libudev linkinfo listchanges listchangestorevertatpause listmovesofguest
-listrequestedpackages liststablenodes listvalues listvmids lms loading locale locales lockd lockedby lockup logical logrotate
-lookup loop0 lowest lpfc lr lrwxr lv lvm2 lxcfs lxd lzo lzop macros main malformed manpage mapper mar mask math maxcpu maxdisk
-maxmem maxswap maybe maybedown mdadm mdsmap me medium megaraid mem memcg memfree memhost mentions mentionsvolume menuentry minimal
-misses mit mixed mkinitfs mkinitramfs mlx mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu
-multi musl mutes mux mvsas mw mwifiex na nameserver namespace naming native nbd nc nebula netdev netin netout nextsync nfs4 nic
-nmw nn noarch nodename nodesdone nozzle nrt nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion
-oops opcode openbao openpgp openvpn openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs ow pacemaker
-packagems pae pam parallel parameters parts pattern patterns pbstest pcie peering peers permitted persistent pf pgmap phasing
-pkgproblemresolver pl placements planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth
-pmstatus poll postdrop poweroff ppp preconditions preconfigure preferred prefixlen prefsrc premature preview printindextargets
-printpackagelist printsummary printuris privilege pro proceeding processed processor processors profile properly protection
+alloc allocate almalinux alpinelinux amdgpu anacron ap apache2 append aptupdate archiveslockedby arcmsr arg arm64 ascii asking
+askingconffile ata atd ate ath atlantic atm attempting authenticamd authorization autoactivation autodetect autodetection autodev
+autoinstall awaited awaitingrollback b6c7 backfill backfilling backoff badkernel bao bare bc bcachefs belongstoongoingturn
+benchmark bluetooth bnx bnxt body bootdisk boringtun br branch brcm brd breaker broadcast bt buffer buffers bugfix
+buildrevertstepid builds bun busybox buttons bwlimit bye calendars cali calling calls canceled candidate cared category cc cdn ce
+cf cfs channel channels children chroot ci cilium cipher cksum cleanup click clinfo cloudinit cm cmac cmap cni codenames
+collections color com comment compilation completely condition conffile conffold confidentiality conntrack constraint consult
+containerd contrib converged couldn counter countlines cpg cpio createdby cron crond cs ctdb cuda d800 dac dash dataset datasets
+davfs dbff dbg de deb13u1 deb13u2 dec deferred degree delaying deletearchive deletion denied deno denymode dependent dependents
+depmod desc destination devel devfs devid devtools devuan dfsg dgram di dialect died disconnect diskread diskwrite disperse
+distribute distutils diversion dlbcps dlstatus dma dnf5 dockerd doesn domain don doomed door double downgrading downloadarchives
+dpkginterruptedmessage dr dracut drivename drm dropbear dropins drwxr dst dunknown duration ea ebusy ed edition edk2 efidisk
+einval el emask embeds encountered encrypted encryption endings endpoint endtime engine enp9s0 enumeration environment enx
+enx02fc00000001 eperm errno errordescription esp esps eth eth0 everyday ew ewn exception exfat exim expiration explicitly ext ext2
+ext3 extid extract extrainfo f2fs fa fail2ban failatconffileprompt failcount faildownload failinpveapthook failwithheldlock
+falling family fatal faulted faulty fc fe00 fe0f fe1982064b14dfae3c61793982de929decab21a4 fe80 feb feff fetchonly fffd ffff fidx
+field fifo fifty fileid filtered filtering finally findindex findmirrorerror findofficialorigin findrepositoryerror
+findrepositoryof flannel footer forced forcestop forever fork formataptsize formatcandidate formatted fpu fragment freebsd
+freebytes fresh frr fsmap ftp ftpd functioning fuseblk fusemountsquery fwbr fwln fwpr general generic genuineintel
+getarchivefilename getawaitedmachine getcachefreebytes getty gid gitlab glibc gmt gnu gnulinux gnutls go1 goarch goos goversion
+gpu graphical groupname guid gv0 halted handle hard hasintervals hassio hastart hastop hc hcd hcl hd hda helper heuristics hi
+highest hits holders hpsa huge hut hw hyper i0 i386 ib ice ide ids ie ieee ifindex ifname ig ii imgdel immediate implementer
+implementing inbound included incoming incus inet inet6 infiniband ing inhibitor initialize initializing initiate initscript inode
+installkind installpackages insufficient integrity intermediate iohits ionice ipcc irq isall isbalancer isbeingundone
+ischangefornonnodemachine isci isguestbeingpatched ismachinestep ismoved ispulledin isstoppedfor istakendownbyrun itw ivshmem iwl
+ixgbe jar java jenkins jfs jobid k3s kcur keepalived keepsmachineoutofservice keepsnodeinhamaintenance keptback kkmgt kmg kmod
+knet ko ksta kthreadd kube kubelet kvstore kworker l10n labels lastsync latencies ldb leading leap lease lft lib2to3 lib32 libc
+libceph libcuda libjvm libnvcuvid libnvoptix libphp8 libproxmox libpve librados library librgw libs libsqlite3 libsystemd libtpms0
+libudev linkinfo listchanges listchangestorevertatpause listmovesofguest listrequestedpackages liststablenodes listvalues
+listvmids lms loading locale locales lockd lockedby lockup logical logrotate lookup loop0 lowest lpfc lr lrwxr lv lvm2 lxcfs lxd
+lzo lzop macros main malformed manpage mapper mar mask math maxcpu maxdisk maxmem maxswap maybe maybedown mdadm mdsmap me medium
+megaraid mem memcg memfree memhost mentions mentionsvolume menuentry merged minimal misses mit mixed mkinitfs mkinitramfs mlx
+mmcblk moby mod modifying monmap mons mounting mpatha mpi mpt mr msbyunit msr mt mtk mtu multi musl mutes mux mvsas mw mwifiex na
+nameserver namespace naming native nbd nc nebula netdev netin netout nextsync nfs4 nic nmw nn noarch nodename nodesdone nozzle nrt
+nss ntfs3 nv nvm nvme0 nvpair nvrm obasis objectnotfound obtain offlined oldversion oops opcode openbao openpgp openvpn
+openvswitch operands operstate oplock opnsense ops opsp orrupt overflow overlayfs ow pacemaker packagems pae pam parallel
+parameters parts pattern patterns pbstest pcie peering peers permitted persistent pf pgmap phasing pkgproblemresolver pl
+placements planremainingrevertsteps planrevertsteps planrevertstepsfornode plugin plugintype plymouth pmstatus poll postdrop
+poweroff ppp preconditions preconfigure preferred prefixlen prefsrc premature preview printindextargets printpackagelist
+printreleasedates printsummary printuris privilege pro proceeding processed processor processors profile properly protection
 protectsrestartingosds protocol provider proxies prunes prunings pse pstart pull pure pushes pvc pve2c pveapitoken pvenode pxe py
 py3 python3 pyzfs qede qemu0 qla qmdump qsd quota r0 radeon rados randomizeddelayusec rank ranks rb rcu rdmsr rdwr realm rec
 reconnect recordcommand recoverable recursive recv redhat refcount refer regexp reinstalling reiserfs relatime
@@ -549,10 +552,11 @@ snapstate snaptime snaptrim snd snfy softlevel solver sorry sourcenodes specifie
 stablenodes standbys startall startsat startswith starttime statx stdlib stepstate stp style submenu subscribed subtype sufficient
 sum supportend survey svn swap swaptotal switching swtpm sym synchronize syncs syncsource synctarget t64 tailscale talloc tap
 tasklist tc tcon tcons tcp6 tdata tdb temporarychanges tentacle terminated termproxy tg threshold tie till timeline timeouts
-timerdelayquery timerunit timezone timing tincd ting tofixed tpmstate tpmstate0 tpool traceback transaction transmit triggered ts
-tsc tun tunl tx ucarp ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified unifises uninitialized
-unique unmet unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy username usernsexec uutil
-uxg v252 v3 v5 values valuesonly vault vd verb verifications vfat vfio vg via vip vir virbr virt virtio virtiofsd vma vmbr vmbr0
-vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan vzdumptmp1 vzrestore wave waves we weak webhooks
-weekends wicked wiki wireguard wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd xx xxx zl zp zst zt zz
+timerdelayquery timerunit timezone timing tincd ting tofixed toutcstring tpmstate tpmstate0 tpool traceback transaction transmit
+triggered ts tsc tun tunl tx tzdata ucarp ucg uck udm udr ugw umount unauthorized unavail unconn uncorrect undersized unified
+unifises uninitialized unique unmet unpack unrecognized unsigned updating upgradeunderlock upon ure urgency urlencoded usercopy
+username usernsexec uutil uxg v252 v3 v5 values valuesonly vault vaultwarden vd verb verifications vfat vfio vg via vip vir virbr
+virt virtio virtiofsd vma vmbr vmbr0 vmbr9 vme vmids vmstate vncproxy vncshell vnn vol volid votequorum vs vxlan vzdumptmp1
+vzrestore wave waves we weak webhooks weekends wicked wiki wireguard wl worker world writers wrmsr x86 xe xfs xhci xml xr xst xvd
+xx xxx zl zp zst zt zz
 `;

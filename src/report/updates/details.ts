@@ -2,7 +2,7 @@
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
 import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
-import type { AssessedRow } from '../../model/inventory/status.ts';
+import { findFixSourceAdvice, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
@@ -88,6 +88,7 @@ function listFacts({
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
     ['next run', skipReason === undefined ? included : rich`skips it: ${skipReason.why}`],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
+    ['fix', isOutOfSupport ? '' : (findFixSourceAdvice(row, whyUnknown) ?? '')],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
     ['fix', skipReason === undefined || isNoteReported(problems, row.title, skipReason.why) ? '' : (skipReason.fix ?? '')],
   ];

@@ -111,7 +111,8 @@ async function checkRepeatableJob(
               : failure.kind === 'renamed'
                 ? rich`if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: ${cmd`apt-get update --allow-releaseinfo-change`}`
                 : fallback;
-      const upgrade = code === 'refresh.failed' ? await adviseOnEndedRelease(node, state.log, context.runtime.ports) : undefined;
+      const upgrade =
+        code === 'refresh.failed' ? await adviseOnEndedRelease(getHostShell(context, node), state.log, context.runtime.ports) : undefined;
       const reason = { headline, evidence: state.cause, advice: (retry: RichText) => rich`${upgrade ?? next}; then: ${retry}` };
       throw isOutage ? new OutageError(code, reason) : new PauseError(code, reason);
     }

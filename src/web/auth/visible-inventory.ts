@@ -82,6 +82,7 @@ function redactReading(reading: UpdateReading): UpdateReading {
     ...omitUndefined({
       isCommandOnly: reading.isCommandOnly,
       marksNoFixes: reading.marksNoFixes,
+      missingFixSource: reading.missingFixSource && { why: hiddenReason },
       unnamedUpdates,
       kernelPin,
       possibleFixes: reading.possibleFixes?.map(({ state, firstSeenAtMs }) => ({ name: '', state, firstSeenAtMs })),

@@ -233,6 +233,7 @@ test('neither the refresh nor the next run takes the new release for damage', as
   const system = getSystem(program);
   system.files.delete('/etc/os-release');
   setSuite(program, 'trixie');
+  system.repositories.push({ uri: 'http://deb.debian.org/debian-security/', suite: 'trixie-security', component: 'main' });
   system.enabledServices = system.services = system.services.map((name) => name.replace('8.2', '8.4').replace('@-', ''));
   program.world.guest(110).snapshots = ['before-debian-13'];
   await program.clock.pass(2 * 60 * 60_000);

@@ -284,9 +284,9 @@ test('gives no all-clear for a node whose package lists a run could not refresh'
 });
 
 test('gives no all-clear for a node without a Proxmox VE repository', async () => {
-  const debianOnly = [{ uri: 'http://deb.debian.org/debian', suite: 'trixie', component: 'main' }];
+  const debianOnly = ['trixie', 'trixie-security'].map((suite) => ({ uri: 'http://deb.debian.org/debian', suite, component: 'main' }));
   const program = await createCluster('{}', { pve2: { repositories: debianOnly } });
-  assert.match(await readOutput(program, 'updates', '--refresh'), /pve2 stale unknown unknown .* pve2: it has no Proxmox VE repository/);
+  assert.match(await readOutput(program, 'updates', '--refresh'), /pve2 unknown unknown unknown .* pve2: it has no Proxmox VE repository/);
 });
 
 test('gives no all-clear for a node with partly installed packages', async () => {

@@ -53,7 +53,8 @@ test('a release that is older than an ended one has ended too', () => {
   assert.deepEqual(find('ubuntu', '22.10'), { supportEndsOn: '2025-07-10', mayHaveEndedEarlier: true });
   assert.deepEqual(find('ubuntu', '22.04'), { supportEndsOn: '2027-06-01' });
   assert.deepEqual(find('centos', '7'), { supportEndsOn: '2024-05-31', mayHaveEndedEarlier: true });
-  assert.deepEqual([find('rocky', '7'), find('alpine', '3.25.0'), find('centos', '9')], [{}, {}, {}]);
+  assert.deepEqual([find('rocky', '7'), find('alpine', '3.25.0'), find('centos', '10')], [{}, {}, {}]);
+  assert.deepEqual(find('centos', '9'), { supportEndsOn: '2027-05-31' });
   const backupServer = findProxmoxSupportEnd('Proxmox Backup Server', '2.4.7-1', nowMs);
   assert.equal(formatSupportEnd(backupServer), 'on or before 2026-08-31');
 });

@@ -79,7 +79,7 @@ import { listSeriesPins } from '../../../gates/kernels/kernel-series.ts';
 import { addKernelSeriesChange } from '../../../model/kernels/kernel-waits.ts';
 import { readKernelSeriesChange } from './kernel-series.ts';
 import { limitToApprovedVersions } from '../../../clients/apt/approved-updates.ts';
-import { explainSecurityOnlySkip } from './unmarked-updates.ts';
+import { explainSecurityOnlySkip, marksNoFixes } from './unmarked-updates.ts';
 import { withholdUpdates, type PatchHistory, type WithholdingInput } from './withhold-updates.ts';
 import { readLoadedDrivers } from '../../../clients/linux/kernel/dkms.ts';
 import { countPendingUpdates } from '../package-managers/count-only.ts';
@@ -184,7 +184,7 @@ async function inspectReachableMachine(
       { shell: ports.shell, host },
       suggestCommandOnly(`it runs ${system.name}`, machine, system, config),
     );
-  if (config.upgrade === 'security' && driver.securityMarks === 'none')
+  if (config.upgrade === 'security' && (await marksNoFixes(driver.name, input.hostShell)))
     return { kind: 'skipped', system, reason: explainSecurityOnlySkip(machine, driver.name, cluster, config) };
   const { listeners, addresses, settings, runsSystemd, rebootRequesters, riskFacts, fuseMounts, marks: _, ...required } = results;
   if (driver.needsSystemd && !valueOrDefault(runsSystemd, true))

@@ -1,4 +1,8 @@
-/** Decides what `upgrade: security` means for a machine whose package manager does not identify security updates. */
+/** Decides what `upgrade: security` means for a machine whose repositories do not identify security updates. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import type { PackageManagerName } from '../../../model/packages/package-manager.ts';
+import { dnfAdvisoriesQuery } from '../package-managers/dnf/clients/advisories.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
 import { listUpgradingSchedules } from '../../../engine/schedules/schedule-scope.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -7,6 +11,13 @@ import { describeSettingsEdit } from '../machine/command-only.ts';
 import type { MachineToPatch } from '../machine/machine.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 
+/** apk has no advisories, and with dnf it depends on the repositories. CentOS Stream publishes none. */
+export async function marksNoFixes(manager: PackageManagerName, hostShell: HostShell): Promise<boolean> {
+  if (manager !== 'dnf') return manager === 'apk';
+  const advised = await tryQuery(hostShell, dnfAdvisoriesQuery);
+  return advised.known && advised.value.length === 0;
+}
+
 /** A schedule's limit overrules the machine's own `upgrade: full`, so only another schedule can patch it. That wait is no fault. */
 export function explainSecurityOnlySkip(machine: MachineToPatch, tool: string, cluster: ClusterState, config: RunConfig): SkipReason {
   if (config.spec?.schedule?.upgrade !== 'security' || machine.settings.upgrade === 'security')
@@ -14,7 +25,7 @@ export function explainSecurityOnlySkip(machine: MachineToPatch, tool: string, c
   const full = listSchedulesOfMachine(machine, cluster, config).find(({ isSecurityOnly }) => !isSecurityOnly);
   if (full === undefined) return describeMissingSchedule(tool);
   return {
-    why: `${tool} does not identify security updates, so it waits for the schedule ${full.name}`,
+    why: `${describeLack(tool)}, so it waits for the schedule ${full.name}`,
     remedy: 'to patch it sooner, include it in another schedule with upgrade: full',
     isExpected: true,
   };
@@ -45,5 +56,9 @@ function describeMissingSchedule(tool: string): SkipReason {
 }
 
 function describeCause(tool: string): string {
-  return `the setting upgrade: security is not supported, because ${tool} does not identify security updates`;
+  return `the setting upgrade: security is not supported, because ${describeLack(tool)}`;
+}
+
+function describeLack(tool: string): string {
+  return `${tool === 'dnf' ? 'its repositories do' : `${tool} does`} not identify security updates`;
 }

@@ -20,8 +20,6 @@ export interface PackageManagerProperties {
   readonly name: PackageManagerName;
   /** The distribution family, which is matched against `ID` and `ID_LIKE` in `/etc/os-release`. */
   readonly family: string;
-  /** Whether it identifies all security updates, only those from a security repository, or none. */
-  readonly securityMarks: 'all' | 'by-repository' | 'none';
   /** True if its upgrades run as systemd units. */
   readonly needsSystemd: boolean;
   /** True if an upgrade restarts the services of its packages. */

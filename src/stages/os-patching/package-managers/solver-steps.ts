@@ -47,7 +47,7 @@ export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, re
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
         if (lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
-        const upgrade = await adviseOnEndedRelease(node, job.log, context.runtime.ports);
+        const upgrade = await adviseOnEndedRelease(hostShell, job.log, context.runtime.ports);
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
           evidence: job.cause,

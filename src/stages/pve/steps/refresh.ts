@@ -11,7 +11,7 @@ import { findMachineRecord } from '../../../model/records/machine-record.ts';
 export async function recordNodeRefresh(node: string, failure: RepositoryFailure | undefined, context: RunContext): Promise<boolean> {
   const { ports } = context.runtime;
   const record = findMachineRecord(await readMachineRecords(ports.store), node);
-  return recordBrokenRepositories(node, record, failure, ports, context.getClusterState());
+  return recordBrokenRepositories(getHostShell(context, node), record, failure, ports, context.getClusterState());
 }
 
 export async function tolerateVendorRepositories(

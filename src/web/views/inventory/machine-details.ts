@@ -1,7 +1,7 @@
 /** Renders everything that the inventory knows about one machine, including its pending packages. */
 import { formatScheduleNames } from '../../../model/schedules/schedule-status.ts';
 import { isUnscheduled, updateClasses, type CveFix, type InventoryRow, type PendingUpdate } from '../../../model/inventory/inventory.ts';
-import type { AssessedRow } from '../../../model/inventory/status.ts';
+import { findFixSourceAdvice, type AssessedRow } from '../../../model/inventory/status.ts';
 import { describeKernelHold, describeWorsening, formatWorseningAdvice } from '../../../model/inventory/worsening.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../../report/html/markup.ts';
@@ -53,7 +53,7 @@ function renderWorsening({ name, worsening }: InventoryRow, isRestricted: boolea
 }
 
 function listFacts(
-  { row, counts, needsRestart, dataAsOfMs, isOutOfSupport, kernelPin }: AssessedRow,
+  { row, counts, whyUnknown, needsRestart, dataAsOfMs, isOutOfSupport, kernelPin }: AssessedRow,
   isRestricted: boolean,
   nowMs: number,
   areRunsSuspended: boolean,
@@ -66,6 +66,7 @@ function listFacts(
   const skipped = skipReason && rich`skipped: ${joinText([skipReason.why, skipReason.fix ?? ''].filter(Boolean), '; next: ')}`;
   const advice = needsRestart === true ? reading?.manualRestartAdvice : undefined;
   const restartNote = advice === undefined ? '' : rich`, but not restarted for this${isRestricted ? '' : rich`; next: ${advice}`}`;
+  const sourceAdvice = isOutOfSupport ? undefined : findFixSourceAdvice(row, whyUnknown);
   const by = row.schedules === undefined ? '' : ` (${formatScheduleNames(row.schedules)})`;
   const scheduled = areRunsSuspended && row.kind === 'node' ? 'suspended until the drain ends' : rich`included${by}${restartNote}`;
   const included = isUnscheduled(row) ? 'no schedule patches it' : scheduled;
@@ -86,6 +87,7 @@ function listFacts(
     ...(isRestricted ? [] : listExposures(row, nowMs)).map(
       (exposure) => ['Exposed', `for ${formatRoughDuration(nowMs - exposure.sinceMs)}: ${describeExposure(exposure)}`] as const,
     ),
+    ...(sourceAdvice === undefined ? [] : [['Fix', sourceAdvice] as const]),
     ...listPackages('Kept back', reading?.keptBack),
     ...listPackages('On hold', reading?.heldPackages),
     ...listPackages('Rejected, but still in use', reading?.rejectedVersions),

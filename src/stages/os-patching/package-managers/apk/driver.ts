@@ -10,7 +10,6 @@ import { apkUpgradeSimulationQuery, apkInstalledQuery, apkRefreshArgv, apkUpgrad
 export const apkDriver: PackageManagerDriver = createSolverDriver({
   family: 'alpine',
   name: 'apk',
-  securityMarks: 'none',
   restartsServices: false,
   restartPackagePattern: /^(musl|openrc|linux-(lts|virt|stable|rpi))$/,
   lockedPattern: /Unable to lock database/,

@@ -24,7 +24,6 @@ import { cmd } from '../../../../model/text/rich-text.ts';
 export const aptDriver: PackageManagerDriver = {
   family: 'debian',
   name: 'apt',
-  securityMarks: 'by-repository',
   restartsServices: true,
   needsSystemd: true,
   refreshArgv: aptUpdateArgv(),

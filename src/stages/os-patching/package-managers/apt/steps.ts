@@ -25,6 +25,7 @@ import { recordBrokenRepositories, type RepositoryFailure } from '../../../../en
 import { readRecordBeforeRun } from '../../../../engine/records/record-store.ts';
 import { findBrokenRepositories } from '../../../../clients/apt/broken-repositories.ts';
 import { isRepositoryOutage } from '../../../../clients/apt/outages.ts';
+import { findEndedRelease } from '../../../../engine/inventory/ended-release.ts';
 import { withStepTraits } from '../driver.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
 
@@ -35,7 +36,7 @@ const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? empty
 
 async function recordRefresh({ node }: MachineStep, failure: RepositoryFailure | undefined, context: RunContext): Promise<boolean> {
   return recordBrokenRepositories(
-    node,
+    getHostShell(context, node),
     await readRecordBeforeRun(node, context),
     failure,
     context.runtime.ports,
@@ -52,7 +53,11 @@ export const refreshMachinePackageListsHandler = withStepTraits(
       const broken = findBrokenRepositories(log);
       const isRecorded =
         broken !== undefined && (await recordRefresh(step, { ...broken, cause, isOutage: isRepositoryOutage(log) }, context));
-      return isRecorded && broken.areOthersRefreshed ? { yes: true, detail: `not every repository works: ${cause}` } : undefined;
+      // An ended release may have no repository left, which is no new failure each night.
+      const goesOn =
+        isRecorded &&
+        (broken.areOthersRefreshed || (await findEndedRelease(getHostShell(context, step.node), context.runtime.ports)) !== undefined);
+      return goesOn ? { yes: true, detail: `not every repository works: ${cause}` } : undefined;
     },
   ),
 );

@@ -23,7 +23,6 @@ import { cmd } from '../../../../model/text/rich-text.ts';
 export const dnfDriver: PackageManagerDriver = createSolverDriver({
   family: 'fedora',
   name: 'dnf',
-  securityMarks: 'all',
   restartsServices: true,
   // The list comes from needs_restarting.py in dnf-plugins-core.
   restartPackagePattern: /^(kernel(-core|-rt)?|glibc|linux-firmware|systemd|dbus(-broker|-daemon)?|microcode_ctl)$/,

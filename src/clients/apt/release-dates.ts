@@ -1,0 +1,27 @@
+/** Reads when each repository last published. apt notices a frozen one only by `Valid-Until`, which Ubuntu lacks and owners turn off. */
+import type { ReleaseDate } from '../../model/inventory/fix-source.ts';
+import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
+import { matchOutputOrThrow, nonEmptyLines, textQuery, type Query } from '../core/query.ts';
+
+/** grep exits with 1 if no file has these fields. */
+export const releaseDatesScript = `lists=
+eval "$(apt-config shell lists Dir::State::lists/d)"
+cd "$lists" || exit
+set -- *_dists_*Release
+[ ! -e "$1" ] || grep -HE '^(Origin|Date):' -- "$@" || [ $? = 1 ]`;
+
+/** apt names a release file after its address, with `_` for each slash. Source: seen with apt 2.6. */
+export const releaseDatesQuery: Query<readonly ReleaseDate[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', releaseDatesScript, 'apt-dates'),
+  (text, source) => {
+    const fields = nonEmptyLines(text).map((line) =>
+      matchOutputOrThrow(line.slice(0, 1000), /^(.+)_(?:In)?Release:(Origin|Date):(.*)$/s, 'a release file', source),
+    );
+    const origins = new Map(fields.flatMap(([file, field, value]) => (field === 'Origin' ? [[file, value.trim()] as const] : [])));
+    return fields.flatMap(([file, field, value]) => {
+      const atMs = field === 'Date' ? Date.parse(value.trim()) : Number.NaN;
+      const suite = (file.split('_dists_').at(-1) ?? '').replaceAll('_', '/');
+      return Number.isNaN(atMs) ? [] : { suite, origin: origins.get(file) ?? '', atMs };
+    });
+  },
+);
