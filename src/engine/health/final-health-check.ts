@@ -54,7 +54,7 @@ function addCauseInNodeTurn(problem: HealthProblem, context: RunContext): Health
   if (guest === undefined) return problem;
   const cause: Cause = {
     code: 'guest.unresponsive',
-    headline: `it did not recover when ${node} was patched`,
+    headline: `it did not recover from the maintenance of ${node}`,
     evidence: String(problem.problem),
     advice: guest.advice ?? 'repair it, and the next refresh ends this problem',
   };

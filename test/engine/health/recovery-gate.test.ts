@@ -5,6 +5,7 @@ import { threeNodeWorld } from '../../../sim/world/presets.ts';
 import type { GuestSpec } from '../../../sim/world/spec.ts';
 import {
   hasGuestRecovered,
+  listUnrecoveredGuests,
   recordGuestHealthBaselines,
   recordMigratedGuestBaselines,
   recordNodeBaseline,
@@ -415,4 +416,12 @@ test('reports a guest that has failed to start without waiting for it', async ()
   harness.world.guest(120).hangs = true;
   const { reason } = await harness.driveToPause(waitForRestartedGuestsOrPause('pve2', harness.context, [], [120]));
   assert.deepEqual([reason.guestsDown, countPings(harness)], [[120], 2]);
+});
+
+test('a guest for which an earlier release paused after the last node is not waited for again', async () => {
+  const harness = await createRun();
+  await harness.record(probed('pve2', shop, cache));
+  harness.world.guest(120).hangs = true;
+  await acceptAsDown(harness, 120);
+  assert.deepEqual(await harness.drive(listUnrecoveredGuests('pve2', harness.context, [])), []);
 });

@@ -44,7 +44,7 @@ test('a single server is not paused for a guest, whose problem ends with its rep
   assert.match(output, /wiki needs repair/);
   assert.match(output, /wiki\.service has failed/);
   assert.match(output, /proxroll rollback pve1\n/);
-  assert.deepEqual(listKernelFailures(site), ['ct 110 (wiki) did not recover when pve1 was patched']);
+  assert.deepEqual(listKernelFailures(site), ['ct 110 (wiki) did not recover from the maintenance of pve1']);
 
   repair();
   site.publishFix();
@@ -81,7 +81,7 @@ test('containers that do not start on a single server leave problems, and cast d
   await site.until(10, '09:00');
   assert.deepEqual(site.listPauses(), []);
   assert.match((await site.type('status')).output, /2 machines need attention/);
-  assert.deepEqual(listKernelFailures(site), ['ct 111 (cameras) and ct 110 (wiki) did not recover when pve1 was patched']);
+  assert.deepEqual(listKernelFailures(site), ['ct 111 (cameras) and ct 110 (wiki) did not recover from the maintenance of pve1']);
 });
 
 /** Installs proxroll beside a container that never mounts the share of a NAS at its start, although `mount` works. */

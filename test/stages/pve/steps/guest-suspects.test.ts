@@ -108,8 +108,7 @@ test('a kernel rollback after which the guest responds clears the packages', asy
 test('a guest that runs but does not respond clears nothing', async () => {
   const program = await pauseFor('guests-do-not-boot', qemu);
   await rollBackUnderHungGuest(program);
-  assert.match(program.log, /has not recovered.*suspect packages: pve-qemu-kvm 10\.1\.2-4, swtpm 0\.8\.1/);
-  await type(program, 'resume');
+  assert.match(program.log, /not shown that vm 107 \(app\) can work there.* pve-qemu-kvm 10\.1\.2-4, swtpm 0\.8\.1/);
   assert.deepEqual(await runTimer(program), unpatched, program.log);
   assert.match(program.log, /guest 107 has failed on the patched node pve3/);
 });

@@ -53,7 +53,7 @@ export async function blameUpdatesForGuests(
   context: RunContext,
 ): Promise<readonly UnrecoveredGuest[]> {
   const damage = new PauseError('guest.unresponsive', {
-    headline: `${formatShortList(guests.map(({ title }) => title))} did not recover when ${node} was patched`,
+    headline: `${formatShortList(guests.map(({ title }) => title))} did not recover from the maintenance of ${node}`,
     evidence: '',
     advice: 'then check that it works',
     guestsDown: guests.map(({ vmid }) => vmid),

@@ -44,6 +44,6 @@ expect: { run: finished, guests: { 102: { running: false } } }`,
   const unhealthy = events.flatMap((event) => (event.type === 'run.finished' ? (event.unhealthy ?? []) : []));
   assert.deepEqual(
     unhealthy.map(({ subject, causes }) => [subject, causes?.[0]?.headline]),
-    [['vm 102 (db)', 'it did not recover when pve2 was patched']],
+    [['vm 102 (db)', 'it did not recover from the maintenance of pve2']],
   );
 });
