@@ -2,6 +2,7 @@
 import { tryQuery } from '../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../engine/context/run-context.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
+import { isInBackup } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { describeCopy, isSavedState, type CopyCheck } from '../../../model/records/guest-copy.ts';
@@ -60,11 +61,14 @@ async function planVmRetrieval(guest: GuestFacts, name: string, isBackup: boolea
   const isThin = !isBackup && storages.length > 0 && storages.every(({ row }) => row?.plugin === 'lvmthin');
   const keys = await tryQuery(getLocalShell(context), vmConnectionKeysQuery(node, vmid));
   const removal = keys.known && keys.value.length > 0 ? ` --delete ${keys.value.join()}` : '';
+  const purpose = keys.known
+    ? 'to get it as a new VM without a network, which is safe to start'
+    : 'to get it as a new VM, whose network devices you must remove before you start it';
+  // If a disk in /etc/fstab is missing, systemd stops in emergency mode, which offers no shell while root has no password.
+  const lacksDisk = isBackup && guest.config.known && guest.config.value.volumes.some((volume) => !isInBackup('qemu', volume));
   return {
     isThin,
-    purpose: keys.known
-      ? 'to get it as a new VM without a network, which is safe to start'
-      : 'to get it as a new VM, whose network devices you must remove before you start it',
+    purpose: lacksDisk ? `${purpose} (if Linux waits for a disk that the backup lacks, add the kernel options "fstab=no rw")` : purpose,
     commands: [
       isBackup
         ? cmd`qmrestore ${posixQuote(name)} NEW_VMID`
