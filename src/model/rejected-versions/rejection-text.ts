@@ -137,10 +137,7 @@ export function isSuspectSetNamed(updates: readonly unknown[]): boolean {
 export function adviseOnTakenBackUpdates(vmid: number, updates: readonly PackageChange[]): RichText {
   const lift = cmd`proxroll reject --lift --machine ${vmid}`;
   if (updates.length === 1) return rich`to try ${updates[0]?.name === updateCommandName ? 'it' : 'them'} again: ${lift}`;
-  const blame = isSuspectSetNamed(updates)
-    ? rich`to name the bad package, which releases the rest: ${cmd`proxroll reject PACKAGE VERSION --machine ${vmid}`}`
-    : adviseListingSuspects(vmid);
-  return rich`${blame}; to try everything again: ${lift}`;
+  return rich`${adviseListingSuspects(vmid)}; to try everything again: ${lift}`;
 }
 
 export function adviseSkippingLeadNode(schedule: string | undefined, moreOptions = ''): RichText {

@@ -38,7 +38,7 @@ test('withholds all that a person has taken back, until the culprit is named', a
   const site = await FailingSite.create([{ pending: [app, fix] }], 'snapshot: keep');
   site.program.config += 'keep_snapshot_days: 3\n';
   await site.passNights(1);
-  assert.match(await site.print('rollback', '110', '--yes'), /releases the rest: proxroll reject PACKAGE VERSION --machine 110/);
+  assert.match(await site.print('rollback', '110', '--yes'), /name the bad package: proxroll reject --machine 110/);
   await site.program.ends();
   assert.deepEqual(await site.passNights(1), ['']);
   assert.match(await site.print('status', '--verbose'), /lacks security fixes/);

@@ -45,7 +45,7 @@ test('frees the rest if the culprit is named after a new version has replaced it
 test('names every suspect where it asks for the bad package', async () => {
   const site = await patchOnce([app, fix], 'snapshot: true');
   await rollBack(site);
-  assert.match(await site.print('status'), /rollback of app 4 and libexpat1 1.1.*reject PACKAGE VERSION --machine 110/);
+  assert.match(await site.print('status'), /rollback of app 4 and libexpat1 1.1.*reject --machine 110/);
 });
 
 test('names no suspect of a large set, but the command that lists all', async () => {

@@ -52,7 +52,7 @@ for (const noticedBy of ['the run', 'a refresh'])
     );
     assert.equal(sent.length, 1);
     assert.match(await site.print('status'), /web0 was rolled back on request/);
-    assert.match(await site.print('status'), /reject PACKAGE VERSION --machine 110/);
+    assert.match(await site.print('status'), /name the bad package.*reject --machine 110/);
     await site.print('reject', 'app', '4', '--machine', '110');
     assert.deepEqual(await site.passNights(1), ['110 libexpat1']);
     assert.doesNotMatch(await site.print('status', '--verbose'), /Open problem/);
