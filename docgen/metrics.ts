@@ -53,7 +53,9 @@ const reading = buildReading({ updates: [buildUpdate()], kernelPin: { kernel: '1
 
 /** An unknown value has no series, so every optional field is set. */
 const everyMetric: Required<ClusterMetrics> = {
-  problems: [{ machine: 'ct 110 (dns)', kind: 'damage', summary: '', steps: [], sinceMs: 0 }],
+  problems: [
+    { machine: 'ct 110 (dns)', kind: 'damage', summary: '', steps: [], sinceMs: 0, dismissal: { by: 'root', reason: 'old', atMs: 1 } },
+  ],
   version: '1',
   cluster: 'home',
   web: 'https://192.0.2.11:8006',

@@ -70,9 +70,12 @@ for (const ending of ['repaired', 'accepted'])
     const { output } = await type('status --verbose');
     assert.equal(isPatched('pve1'), false, output);
     assert.match(output.replaceAll(/\s+/g, ' '), /pve2 got worse after its update: storage scratch is not available/);
+    await type('dismiss pve2');
+    await until(12);
+    assert.equal(isPatched('pve1'), false, 'a dismissal has let the run pass a blocker');
     if (ending === 'repaired') world.node('pve2').missingStorages.clear();
     else await type('updates pve2 --accept');
-    await until(12);
+    await until(13);
     assert.equal(isPatched('pve1'), true);
   });
 

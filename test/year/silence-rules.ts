@@ -48,9 +48,10 @@ function keepLongest(silences: readonly Silence[]): readonly Silence[] {
 
 function listSilences(seen: Observations): readonly Silence[] {
   const clocks = new Map<Exposure, { readonly day: number; readonly dueDay: number }>();
-  return seen.unfixedDays.flatMap(({ day, exposure, waitsFor }) => {
+  return seen.unfixedDays.flatMap((unfixed) => {
+    const { day, exposure, waitsFor } = unfixed;
     const atMs = toInstantMs(day, '22:00');
-    if (waitsFor === 'end of hold') return [];
+    if (waitsFor === 'end of hold' || 'isDismissed' in unfixed) return [];
     // The clock starts again after the machine was off. The next morning's refresh is the first that is sure to see the fix.
     const earlier = clocks.get(exposure);
     const awaitedDay = earlier?.day === day - 1 ? earlier.dueDay : findDueDay(seen, exposure, day + 2);

@@ -23,7 +23,7 @@ export const openProblem = object<MachineProblem>({
   vmid: [optional(number), 'The VMID, if it is a guest.'],
   kind: [
     oneOf(...problemKinds),
-    'The kind of problem. `damage`, `worse`, `overdue` and `receiver` make `status` exit with 6, unless they are dismissed.',
+    'The kind of problem. `damage`, `worse`, `overdue` and `receiver` make `status` exit with 6. Only the first two still do so once they are dismissed.',
   ],
   summary: [text, 'What is wrong.'],
   evidence: [optional(text), 'What the last refresh still found wrong with a damaged machine.'],

@@ -110,14 +110,12 @@ function decideLevel(
   const { row, status, whyUnknown, isCommandOnly } = assessed;
   const problems = assessed.problems?.filter(needsOwner) ?? [];
   const dismissed = assessed.problems?.filter(({ dismissal }) => dismissal !== undefined) ?? [];
-  if (
-    (status === 'got-worse' && dismissed.every(({ kind }) => kind !== 'worse')) ||
-    problems.some(({ kind }) => kind === 'damage' || kind === 'worse')
-  )
-    return { level: 'broken' };
+  if (status === 'got-worse' || problems.some(({ kind }) => kind === 'damage' || kind === 'worse')) return { level: 'broken' };
   if (problems.length > 0) return { level: 'attention' };
   const hasOtherCause = row.drainedSinceMs !== undefined || dismissed.some(({ facts }) => facts?.hasOtherCause === true);
-  if (dismissed.length > 0 && !hasOtherCause) return { level: 'dismissed' };
+  // A dismissed choice does not explain why the machine's data is missing.
+  const isUnexplained = (status === 'unknown' || status === 'stale') && dismissed.every(({ facts }) => facts?.isChoice === true);
+  if (dismissed.length > 0 && !hasOtherCause && (!isUnexplained || isLeftAlone(row))) return { level: 'dismissed' };
   if (isLeftAlone(row) || isOnlyUntracked(assessed)) return { level: 'unchecked' };
   const work = describeManualWork(assessed, exposures, nowMs);
   if (work !== undefined) return { level: 'attention', reason: work };

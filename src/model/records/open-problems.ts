@@ -81,8 +81,9 @@ export const problemLabels: Readonly<Record<ProblemKind, string>> = {
   receiver: 'messages not delivered',
 };
 
-export function needsOwner({ isUnwatched, dismissal }: MachineProblem): boolean {
-  return isUnwatched !== true && dismissal === undefined;
+/** A dismissal stops the reminders of damage, but no view may call a damaged machine fine. */
+export function needsOwner({ kind, isUnwatched, dismissal }: MachineProblem): boolean {
+  return isUnwatched !== true && (dismissal === undefined || kind === 'damage' || kind === 'worse');
 }
 
 export function formatProblemLabel({ kind, isUnwatched, dismissal, facts }: MachineProblem): string {

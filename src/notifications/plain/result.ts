@@ -9,7 +9,7 @@ import { listProblemCauses } from '../../model/health/health.ts';
 import { needsAttention, type Paragraph, type ParagraphLevel } from '../../model/notifications/paragraph.ts';
 import { isSkippedAsUpToDate } from '../../model/plan/plan.ts';
 import { listSkipCauses } from '../../model/plan/skip-causes.ts';
-import { needsOwner, type MachineProblem } from '../../model/records/open-problems.ts';
+import type { MachineProblem } from '../../model/records/open-problems.ts';
 import { formatCauseWithoutAdvice, listCauses, toRemark, type Cause } from '../../model/run/cause.ts';
 import { listRemainingCauses, ranOnlyUpdateCommand } from '../../model/run/event.ts';
 import type { NodeLimit } from '../../model/run/node-limit.ts';
@@ -33,7 +33,7 @@ export function describeResult(
   otherRuns: readonly Paragraph[] = [],
 ): readonly Paragraph[] {
   const own = groupBy(
-    problems.filter(({ run }) => run === state.run).sort((a, b) => Number(needsOwner(b)) - Number(needsOwner(a))),
+    problems.filter(({ run }) => run === state.run).sort((a, b) => Number(isReported(b)) - Number(isReported(a))),
     ({ machine }) => machine,
   ).map(([worst]) => worst);
   const explained = own.map(({ machine }) => machine);
@@ -41,7 +41,7 @@ export function describeResult(
     .map(([worst]) => worst)
     .filter(({ machine }) => !explained.includes(machine));
   const earlier = problems.filter(
-    (problem) => problem.run !== state.run && needsOwner(problem) && (problem.kind === 'damage' || !explained.includes(problem.machine)),
+    (problem) => problem.run !== state.run && isReported(problem) && (problem.kind === 'damage' || !explained.includes(problem.machine)),
   );
   const stops = state.nodeLimits?.filter(({ skips }) => skips === 'all') ?? [];
   const stopped = stops.flatMap(({ nodes }) => nodes);
@@ -73,6 +73,10 @@ export function describeResult(
     ...describeEarlierProblems(earlier, state.lastAtMs),
     ...summary.map((headline) => buildParagraph('success', headline, isAllClear ? ['you need to do nothing'] : [])),
   ];
+}
+
+function isReported({ isUnwatched, dismissal }: MachineProblem): boolean {
+  return isUnwatched !== true && dismissal === undefined;
 }
 
 /**

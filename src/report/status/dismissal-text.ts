@@ -1,7 +1,10 @@
 /** Words dismissals for the terminal, the web UI and reports. */
 import { formatDismissCommand, type DismissalNote } from '../../model/records/dismissal.ts';
 import { omitRepeatedProblems, type MachineProblem } from '../../model/records/open-problems.ts';
+import { posixQuoteAll } from '../../model/text/posix-quote.ts';
+import { toSentence } from '../../model/text/sentences.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
+import { describeProblem, getShortName, type ProblemText } from './problem-text.ts';
 
 export interface DismissalResult {
   readonly machine: string;
@@ -18,6 +21,15 @@ export function describeDismissal({ by, reason, atMs, untilMs }: DismissalNote):
   return `dismissed${by === undefined ? '' : ` by ${by}`} on ${formatDateTime(atMs)}${until}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
+/** Words a problem for the views, which unlike the messages also show what has been dismissed. */
+export function describeShownProblem(problem: MachineProblem, nowMs: number): ProblemText {
+  const text = describeProblem(problem, nowMs);
+  const { machine, dismissal, facts } = problem;
+  if (dismissal === undefined) return text;
+  const headline = facts?.isChoice === true ? `${getShortName(machine)} lacks security fixes` : text.headline;
+  return { ...text, headline: `${headline} (dismissed)`, details: [...text.details, toSentence(describeDismissal(dismissal))] };
+}
+
 export function describeDismissalResult(
   { machine, isChanged, isAccepted, problems }: DismissalResult,
   untilMs?: number,
@@ -25,13 +37,14 @@ export function describeDismissalResult(
   if (!isChanged) return [`${machine} has nothing to dismiss.`];
   const dismissed = omitRepeatedProblems(problems).filter(({ dismissal }) => dismissal !== undefined);
   const end = untilMs === undefined ? 'until its cause changes' : `until ${formatDateTime(untilMs)}, unless its cause changes`;
-  const vmid = dismissed.find(({ kind, facts }) => kind === 'damage' && facts?.wayBack !== undefined)?.vmid;
+  const damage = dismissed.find(({ kind }) => kind === 'damage');
+  const accept = damage && posixQuoteAll(['proxroll', 'updates', `${damage.vmid ?? machine}`, '--accept']);
   return [
     ...(isAccepted === true ? [`${machine} is accepted as it is. Its copy from before the update is no longer held.`] : []),
     ...(dismissed.length === 0 ? [] : [`${machine} gets no reminder of this ${end}:`, ...dismissed.map(({ summary }) => `  - ${summary}`)]),
-    ...(vmid === undefined
+    ...(accept === undefined
       ? []
-      : ['Its copy from before the damage stays. To give that up, run:', `    proxroll updates ${vmid} --accept`]),
+      : ['It still counts as damaged, and any copy from before stays. To give that state up, run:', `    ${accept}`]),
     'To undo the dismissal, run:',
     `    ${formatDismissCommand([machine])} --undo`,
   ];

@@ -5,8 +5,9 @@ import { formatInstructionLine } from '../../model/text/sentences.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 import { wrapText, wrapWithIndent } from '../terminal/text-layout.ts';
+import { describeShownProblem } from './dismissal-text.ts';
 import { formatPastTime } from './past-times.ts';
-import { describeProblem, getShortName, type ProblemText, type Urgency } from './problem-text.ts';
+import { getShortName, type ProblemText, type Urgency } from './problem-text.ts';
 
 interface ProblemGroup extends ProblemText {
   readonly first: MachineProblem;
@@ -37,7 +38,7 @@ export function formatProblemList(
 function groupProblems(problems: readonly MachineProblem[], nowMs: number): readonly ProblemGroup[] {
   const groups = new Map<string, ProblemGroup>();
   for (const problem of omitRepeatedProblems(problems)) {
-    const text = describeProblem(problem, nowMs);
+    const text = describeShownProblem(problem, nowMs);
     const key = JSON.stringify([problem.kind, problem.isUnwatched, text.details, text.advice, text.urgency === 'none' || problem.machine]);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { ...text, first: problem, others: [] });

@@ -118,7 +118,7 @@ const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMg
 /** Every rollback stops and starts its guest. `rollback-rights.ts` adds what its plan needs. */
 const rollBack: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot.Rollback'], patchesGuests: false };
 /** A dismissal changes what the administrators hear of a guest, and may free its snapshot. */
-const dismiss: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.Config.Options', 'VM.Snapshot'], patchesGuests: false };
+const dismiss: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Snapshot'], patchesGuests: false };
 
 const requirements: Readonly<Record<WebUiAction['wish'], Requirement>> = {
   // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.

@@ -33,13 +33,18 @@ export function restrictProblems(
     .filter(({ machine, vmid }) =>
       vmid === undefined ? isNode(machine) && mayAuditNode(permissions, machine) : mayAuditGuest(permissions, vmid),
     )
-    .map(({ machine, vmid, kind, sinceMs, isUnwatched }) => ({
+    .map(({ machine, vmid, kind, sinceMs, isUnwatched, dismissal, facts }) => ({
       machine,
       kind,
       sinceMs,
       summary: hiddenReason,
       steps: [],
-      ...omitUndefined({ vmid, isUnwatched }),
+      ...omitUndefined({
+        vmid,
+        isUnwatched,
+        dismissal: dismissal && { atMs: dismissal.atMs, untilMs: dismissal.untilMs },
+        facts: dismissal && omitUndefined({ isChoice: facts?.isChoice, hasOtherCause: facts?.hasOtherCause }),
+      }),
     }));
 }
 

@@ -31,5 +31,6 @@ export function renderDismissButtons({ row, summary, problems = [] }: Summarized
   };
   const undo: Button = { action: 'undo-dismissal', label: 'Undo the dismissal', fields: { target } };
   const isDismissed = problems.some(({ dismissal }) => dismissal !== undefined);
-  return renderButtons(viewer, needsAttention(summary.level) ? dismiss : undefined, isDismissed ? undo : undefined);
+  const isCovered = isDismissed && problems.every(({ dismissal, facts }) => dismissal !== undefined && facts?.hasOtherCause !== true);
+  return renderButtons(viewer, needsAttention(summary.level) && !isCovered ? dismiss : undefined, isDismissed ? undo : undefined);
 }

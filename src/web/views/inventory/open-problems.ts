@@ -6,7 +6,7 @@ import type { AccountPermissions } from '../../auth/permissions.ts';
 import { restrictProblems } from '../../auth/visible-inventory.ts';
 import type { WebUiViewData } from '../../page-data.ts';
 import { renderNote, type Tone } from '../components.ts';
-import { describeProblem } from '../../../report/status/problem-text.ts';
+import { describeShownProblem } from '../../../report/status/dismissal-text.ts';
 import { formatPastTime } from '../../../report/status/past-times.ts';
 import { formatAdviceLine } from '../../../model/text/advice-steps.ts';
 import { formatInstructionLine } from '../../../model/text/sentences.ts';
@@ -15,8 +15,8 @@ import { formatInstructionLine } from '../../../model/text/sentences.ts';
 const maxListedProblems = 4;
 
 function getProblemTone({ kind, isUnwatched, dismissal }: MachineProblem): Tone {
-  if (dismissal !== undefined) return 'neutral';
-  return (kind === 'damage' || kind === 'worse') && isUnwatched !== true ? 'bad' : 'warn';
+  if ((kind === 'damage' || kind === 'worse') && isUnwatched !== true) return 'bad';
+  return dismissal === undefined ? 'warn' : 'neutral';
 }
 
 export function renderOpenProblems({ stored: { problems }, nowMs }: WebUiViewData): SafeHtml {
@@ -43,7 +43,7 @@ export function renderProblemCards(problems: readonly MachineProblem[], nowMs: n
 }
 
 function renderCard(problem: MachineProblem, nowMs: number, isOpen: boolean, more = emptyHtml): SafeHtml {
-  const { headline, details, advice } = describeProblem(problem, nowMs);
+  const { headline, details, advice } = describeShownProblem(problem, nowMs);
   return markup`<details class="note problem ${getProblemTone(problem)}"${isOpen ? markup` open` : emptyHtml}><summary>${headline}</summary>
     <p>${details.join(' ')}</p><p>${renderAdvice(formatInstructionLine(advice))}</p>
     <small>${problem.machine}, since ${formatPastTime(problem.sinceMs, nowMs)}</small>${more}</details>`;

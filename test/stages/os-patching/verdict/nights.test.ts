@@ -116,6 +116,30 @@ for (const more of [{}, bindMount])
       assert.ok(!copies().includes(good));
     });
 
+test('a dismissal accepts a doubt only without an end date, and can be undone', async () => {
+  const { site, program, onUpdate, remove, refresh } = await createWiki();
+  onUpdate(() => remove('wiki.service', 'services', 'enabledServices'));
+  await site.passNights();
+  for (const [options, open] of [
+    [['--until', '3d'], ['doubt']],
+    [[], []],
+    [['--undo'], ['doubt']],
+  ] as const) {
+    await program.calls(['dismiss', '110', ...options]);
+    assert.deepEqual(await refresh(), open, options.join(' '));
+  }
+});
+
+test('a dismissed guest that is broken keeps its problem and its backup', async () => {
+  const { site, program, world, inside, refresh, patchAgain, copies } = await createWiki(bindMount);
+  startCrashLoop(world, inside, { name: 'wiki.service', package: 'wiki', upMs: 40_000 });
+  await site.passNights();
+  const [good] = copies();
+  assert.match((await program.calls(['dismiss', '110'])).out, /any copy from before stays/);
+  await patchAgain('a');
+  assert.deepEqual([(await refresh()).includes('damage'), copies()[0]], [true, good]);
+});
+
 test('does not repeat a doubtful update that its owner has taken back', async () => {
   const { site, program, world, inside, onUpdate, remove, refresh, patchAgain, copies } = await createWiki();
   onUpdate(() => remove('wiki.service', 'services', 'enabledServices'));
