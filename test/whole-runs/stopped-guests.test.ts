@@ -168,13 +168,18 @@ for (const ending of ['finished', 'cancelled'])
   });
 
 test('the result does not call a guest stopped that was repaired during the pause', async () => {
-  const guests = { 120: { name: 'nas', on: 'pve1', config: { agent: '1' }, inside: { services: ['smbd.service'] } } };
-  const { until, type, world, program } = await installUnattended({ nodes: { pve1: { newKernel } }, guests }, '', shutDownWeekly);
+  const guests = { 120: { name: 'nas', on: 'pve2', config: { agent: '1' }, inside: { services: ['smbd.service'] } } };
+  const { until, type, world, program } = await installUnattended(
+    { nodes: { pve1: { newKernel }, pve2: { newKernel }, pve3: {} }, guests },
+    '',
+    shutDownWeekly,
+  );
   world.guest(120).failsToStart = true;
   await until(10, '05:30');
   assert.match((await type('status --verbose')).output, /is still stopped/);
   world.guest(120).failsToStart = false;
-  await program.clock.drive(world.execute(world.node('pve1'), ['qm', 'start', '120']));
+  await program.clock.drive(world.execute(world.node('pve2'), ['qm', 'start', '120']));
   await type('resume');
+  await until(10, '07:00');
   assert.doesNotMatch((await type('status --verbose')).output, /is still stopped|is stopped/);
 });

@@ -82,6 +82,14 @@ test('containers that do not start on a single server leave problems, and cast d
   assert.deepEqual(site.listPauses(), []);
   assert.match((await site.type('status')).output, /2 machines need attention/);
   assert.deepEqual(listKernelFailures(site), ['ct 111 (cameras) and ct 110 (wiki) did not recover from the maintenance of pve1']);
+
+  for (const vmid of [110, 111]) {
+    site.world.guest(vmid).failsToStart = false;
+    await site.program.clock.drive(site.world.execute(site.world.node('pve1'), ['pct', 'start', `${vmid}`]));
+  }
+  await site.until(11);
+  assert.doesNotMatch((await site.type('status')).output, /needs? attention|stopped/);
+  assert.deepEqual(listKernelFailures(site), []);
 });
 
 /** Installs proxroll beside a container that never mounts the share of a NAS at its start, although `mount` works. */
