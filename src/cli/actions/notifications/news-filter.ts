@@ -13,7 +13,7 @@ import { defaultScheduleName, getScheduleName } from '../../../model/schedules/r
 import { addEndedAlerts, buildAlertNotifications } from '../../../notifications/alert-messages.ts';
 import type { Alert, AlertChanges, AlertObservation } from '../../../notifications/news-and-reminders.ts';
 import { markLeftOutByRun } from '../../../notifications/left-out-machines.ts';
-import type { UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
+import { buildUpcomingRunNotification, type UpcomingRun } from '../../../notifications/upcoming-run-message.ts';
 import type { Clock } from '../../../ports/clock.ts';
 import type { AlarmLog, MachineConditions } from './alarm-log.ts';
 import { isWaitingWorkDone, listRemarks, waitingWorkTopic } from '../../../notifications/remarks.ts';
@@ -133,7 +133,8 @@ export function createNewsFilter({
       isStartReported = !hasNoNewWork(plan, await alarms.readMachines());
       return isStartReported ? [{ ...message, isRoutine: true }] : [];
     },
-    filterNotice: async (message, { plan, findings, startsMs, earlier, approval }) => {
+    filterNotice: async (message, upcoming) => {
+      const { plan, findings, startsMs, earlier } = upcoming;
       const schedule = getScheduleName(plan);
       const hasBadTime = (alert: Alert): boolean => alert.schedule === schedule && alert.key === getBadTimeKey(getTimes(schedule));
       if ((await alarms.readAlerts()).some(hasBadTime)) return [];
@@ -147,7 +148,7 @@ export function createNewsFilter({
       const isRoutine = runsMoreThanWeekly(schedule) && !disruptsNode && !asksForNotices(schedule);
       const obstacles = findings.map(getFindingKey).filter(isSkippedWorkKey);
       // A notice warns of an obstacle once, and leaves the rest to the weekly reminder.
-      const warnsOnce = obstacles.length > 0 && approval === undefined;
+      const warnsOnce = obstacles.length > 0 && !hasOtherWarning(message, upcoming);
       const keys = [...obstacles, ...listSuspectKeys(plan), ...(hasRunRecently || !isRoutine ? [] : ['first-run'])];
       if (message.severity !== 'info' && !warnsOnce) return filter(message, 'notice', keys, true);
       const news = await filter(message, 'notice', keys);
@@ -221,6 +222,12 @@ function omitSecondAccounts(reminders: readonly Alert[]): readonly Alert[] {
 /** The key has the times that are always missed, so that the notices return once those are changed. */
 export function getBadTimeKey(times: readonly string[] = []): string {
   return `${badTimePrefix}${times.join()}`;
+}
+
+/** Returns true if the notice would also be a warning without its obstacles. */
+function hasOtherWarning(message: NotificationMessage, upcoming: UpcomingRun): boolean {
+  const findings = upcoming.findings.filter((finding) => !isSkippedWorkKey(getFindingKey(finding)));
+  return buildUpcomingRunNotification(message, message.atMs, { ...upcoming, findings }).severity !== 'info';
 }
 
 /** A version that has broken another machine is news, because the owner may want to reject it before the run. */

@@ -601,6 +601,17 @@ test('a nightly notice warns of an obstacle once, until a run has no longer had 
   assert.deepEqual([await announce(skippedWork), await announce({ ...skippedWork, subject: 'pve3' })], [warning, warning]);
 });
 
+test('the notice of a reboot warns of an obstacle once, but of a missing driver each time', async () => {
+  const site = new Site();
+  const plan = { ...emptyPlan, nodePlans: [track('pve1')] };
+  const driver: Finding = { ...buildFinding('boot', 'warning'), subject: 'pve1', key: { kind: 'dkms', names: ['nvidia'] } };
+  const announce = (...findings: readonly Finding[]) => site.announce({ plan, findings }, { severity: 'warning' });
+  assert.deepEqual(
+    [await announce(skippedWork), await announce(skippedWork), await announce(skippedWork, driver)],
+    [['warning: outcome'], info, ['warning: outcome']],
+  );
+});
+
 test('a run that has patched around an obstacle still ends the other notices and refusals', async () => {
   const site = new Site();
   const blocked = { findings: [buildFinding('quorum', 'blocker')] };
