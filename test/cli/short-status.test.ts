@@ -39,14 +39,15 @@ test('a healthy server with a stopped container and a kept snapshot takes at mos
 
 test('four problems take at most 40 lines, and each keeps its command', async () => {
   const lines = await readLines(await createSiteWithFourProblems());
-  assert.ok(lines.length <= 40 && lines.every((line) => line.length <= 80), lines.join('\n'));
+  // A command is never wrapped, and a backup has a long name.
+  assert.ok(lines.length <= 40 && lines.every((line) => line.replace(/vzdump-\S+$/, '').length <= 80), lines.join('\n'));
   assert.match(
     lines.join(' '),
     /^4 machines need attention\..* sonarr is down after its update .*undo the update and everything else since 03:0\d on 2 Mar/,
   );
   assert.deepEqual(
-    lines.filter((line) => line.startsWith('    ')).map((line) => line.trim()),
-    ['proxroll rollback 200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
+    lines.filter((line) => line.startsWith('    ')).map((line) => line.trim().replace(/-2026\S+$/, '')),
+    ['proxroll rollback 200 --snapshot usb:backup/vzdump-lxc-200', 'proxroll updates 203', 'proxroll reject --lift --machine 203'],
   );
 });
 

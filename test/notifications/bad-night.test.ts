@@ -110,7 +110,7 @@ test('a bad night begins with what is down, and fits into a push of 60 words and
   assertWordsAtMost(200, mail);
   assert.match(push, /^jellyfin is down after its update \(pve1, nightly\)\n/);
   for (const text of [push, mail]) {
-    assert.match(text, /undo the update and everything else since 03:0\d, run:\n {4}proxroll rollback 102\n/);
+    assert.match(text, /undo the update and everything else since 03:0\d, run:\n {4}proxroll rollback 102 --snapshot usb:backup\/\S+\n/);
     assert.match(text, /vaultwarden was rolled back and works\..* Its changes from 03:0\d to 03:\d\d were set aside\./);
     assert.match(text, /pihole was not patched\.[^]*\n {4}proxroll report RUN/);
     assert.doesNotMatch(text, /;|UTC|remaining:|next:|minecraft|cluster/);

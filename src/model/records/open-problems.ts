@@ -178,11 +178,7 @@ function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly Gue
       isUnverified: listUnpassedTurns(record).length > 0 || record.ignoredShutdown?.outage !== undefined || undefined,
       savedUntilMs: saved?.retention?.untilMs,
       isSavePartial: (saved?.backup?.leftOut.length ?? 0) > 0 || undefined,
-      wayBack: copy && {
-        atMs: copy.atMs,
-        ...omitUndefined({ snapshot: findRollbackName(copy, record) }),
-        ...(copy.backup !== undefined && copy === listRollbackCopies(record).at(-1) ? { isNewestBackup: true } : {}),
-      },
+      wayBack: copy && { atMs: copy.atMs, ...omitUndefined({ snapshot: findRollbackName(copy, record) }) },
     } as const),
   };
 }

@@ -56,7 +56,7 @@ test('repairs a container with a bind mount by the command in its message, and l
   const { site, guest, call, observe } = await patchOvernight({ config });
   const before = observe();
   const [command = ''] = /rollback 110 --snapshot usb:\S+/.exec(await call('status --verbose')) ?? [];
-  assert.match(await call('status'), /to undo the update .* proxroll rollback 110 (?!--)/i);
+  assert.match(await call('status'), /to undo the update .* proxroll rollback 110 --snapshot \S+:backup\/vzdump-/i);
   assert.doesNotMatch(await call('status --verbose'), /NEW_VMID/);
   const plan = await call('rollback films --dry-run', 0);
   assert.match(plan, /goes back to backup usb:backup\/.* restores rootfs to new volumes/);
