@@ -187,9 +187,10 @@
 #reboot: when-needed
 
 # Who is restarted only because a security fix is installed but not in use. `guests`: the guests and other
-# machines that proxroll patches. `all`: nodes too. `none`: nobody, unless you run `proxroll run --reboot-only`.
-# This setting enrols no machine, and `reboot: never` takes precedence. A fix that waits for the next restart is
-# reported by the run that installs it, and stays visible in `proxroll updates`.
+# machines that proxroll patches, and a guest with a snapshot or backup for any other update too. `all`: nodes
+# too. `none`: nobody, unless you run `proxroll run --reboot-only`. This setting enrols no machine, and
+# `reboot: never` takes precedence. A fix that waits for the next restart is reported by the run that installs
+# it, and stays visible in `proxroll updates`.
 # (one of none, guests, all)
 #restart_for_fixes: guests
 

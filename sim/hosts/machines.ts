@@ -98,7 +98,9 @@ function delaySlowServices({ timers }: SimEnvironment, machine: SimNode): void {
     });
 }
 
-function failServices(machine: SimNode, lost: readonly string[]): void {
+function failServices(machine: SimNode, names: readonly string[]): void {
+  machine.containers = machine.containers?.filter((name) => !names.includes(name));
+  const lost = names.filter((name) => !machine.createdContainers.includes(name));
   for (const name of lost) machine.unitJournals.set(name, [`${name}: unknown option in the configuration`]);
   machine.services = machine.services.filter((name) => !lost.includes(name));
   machine.failedUnits = [...new Set([...machine.failedUnits, ...lost])];

@@ -14,6 +14,7 @@ export interface SimPendingPackage {
   readonly source: string;
   readonly changelog: NonNullable<PackageSpec['changelog']>;
   readonly requestsReboot: boolean;
+  readonly stopsContainers?: boolean;
   readonly needs: readonly string[];
   /** The lowest version that satisfies each of `needs` for which a newer one has appeared since. Otherwise it takes the newest. */
   readonly needsAtLeast?: Readonly<Record<string, string>>;
@@ -185,6 +186,7 @@ export function toSimPendingPackage(spec: PackageSpec, installed: ReadonlyMap<st
     changelog: spec.changelog ?? [],
     // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
     requestsReboot: spec.requestsReboot ?? name === 'dbus',
+    ...(spec.stopsContainers === true ? { stopsContainers: true } : {}),
     needs: spec.needs ?? [],
     breaks: spec.breaks ?? [],
     kernel: /^(?:proxmox|pve)-kernel-(\d.*-pve)(?:-signed)?$/.exec(name)?.[1],

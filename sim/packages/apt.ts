@@ -10,6 +10,7 @@ import type { SimCluster } from '../cluster/cluster.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
 import { unpackedBytesPerArchiveByte, writeGradually, type WriteResult } from '../guests/disk-writes.ts';
 import { formatDebFileName, storeArchive } from './archive-cache.ts';
+import { listRestartedByUpgrade } from './service-restarts.ts';
 
 /**
  * Waits for dpkg's lock as `DPkg::Lock::Timeout` does.
@@ -265,11 +266,8 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
     world.ha.restartLrm(node);
   const exporter = findExporterByUnit(pending.name);
   if (exporter !== undefined) setUpExporterPackage(node, exporter, world);
-  // A package restarts the service of its own name, and Docker's restarts the containers too.
-  const restarted =
-    pending.name === 'docker-ce' ? (node.containers ?? []) : node.services.filter((name) => name === `${pending.name}.service`);
-  for (const name of restarted) node.starts.recordStart(name, world.timers.now());
-  if (pending.name === 'containerd.io' && node.containers !== undefined) node.containers = [];
+  for (const name of listRestartedByUpgrade(node, pending.name)) node.starts.recordStart(name, world.timers.now());
+  if (pending.stopsContainers === true && node.containers !== undefined) node.containers = [];
   if (pending.name === 'openmediavault') node.serving.settings = [...new Set([...node.serving.settings, ...node.serving.changedByUpgrade])];
 }
 

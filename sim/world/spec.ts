@@ -211,6 +211,8 @@ export interface PackageSpec {
   readonly changelog?: readonly string[] | 'unreachable' | 'missing' | 'malformed' | 'huge';
   /** True if its post-installation script creates `/run/reboot-required`. The script of dbus always does. */
   readonly requestsReboot?: boolean;
+  /** True if its installation stops the running containers, and leaves them stopped. */
+  readonly stopsContainers?: boolean;
   /** Older versions that the repository offers too. The name of a kernel image changes with its version. */
   readonly older?: readonly string[];
   /** The packages whose pending version this one depends on. */
@@ -269,7 +271,7 @@ export interface OsSpec extends Pick<
   readonly system?: OsName;
   /** Running services, in addition to those that every Debian system has. */
   readonly services?: readonly string[];
-  /** Running Docker containers. Upgrading `containerd.io` leaves them stopped. */
+  /** Running Docker containers. */
   readonly containers?: readonly string[];
   /** Containers that have no restart policy and therefore stay stopped after a reboot. */
   readonly startedByHand?: readonly string[];
@@ -279,7 +281,7 @@ export interface OsSpec extends Pick<
   readonly failing?: readonly string[];
   /** Packages whose post-installation script never finishes. */
   readonly hanging?: readonly string[];
-  /** Services that fail to start when the system restarts after an upgrade. */
+  /** Services and containers that fail to start when the system restarts after an upgrade. */
   readonly losesServices?: readonly string[];
   /** What the machine's `update` command does. By default it succeeds after a minute. */
   readonly updateCommand?: UpdateCommandSpec;

@@ -155,15 +155,3 @@ test('a damaged record of fixes keeps a restart due, until the guest has restart
   program.disk.files.set(getTrackedFixesPath('ct 120 (web)'), '');
   assert.match(await show('updates --refresh 120'), /up to date/);
 });
-
-test('names a service that still runs its old program, but only in the run that has replaced it', async () => {
-  const inside = { pending: [{ ...plain, name: 'vendor-app' }], services: ['vendor-app.service'] };
-  const { program, show, listStops, listWarnings } = await createProgram('', [], [], { inside });
-  await program.runs();
-  assert.match(await show('report'), /vendor-app\.service, where the old program still runs.*systemctl restart vendor-app\.service/);
-  const { apt } = program.world.guest(120).inside ?? assert.fail();
-  apt.unseen.push(toSimPendingPackage(plain, apt.installed));
-  await program.runs();
-  assert.match(await show('status --verbose'), /ct 120 \(web\) done, 1 package/);
-  assert.deepEqual([listStops(), listWarnings().length], [[], 1]);
-});

@@ -129,12 +129,17 @@ export function readJournalFixtures(): readonly JournalFixture[] {
     );
 }
 
+/** When these journals were written, the simulator stopped the containers at any upgrade of `containerd.io`. */
+export function restoreOldSimulation(yaml: string): string {
+  return yaml.replace('name: containerd.io,', '$& stops-containers: true,');
+}
+
 function readFixture(release: string, name: string): JournalFixture {
   const path = join(journalsFolder, release, name);
   const text = readFileSync(`${path}.jsonl`, 'utf8');
   const { run } = (JSON.parse(text.slice(0, text.indexOf('\n'))) as { event: { run: string } }).event;
   const yaml = readFileSync(`${path}.yaml`, 'utf8');
-  const scenario = parseScenario(yaml, relative(root, `${path}.yaml`));
+  const scenario = parseScenario(restoreOldSimulation(yaml), relative(root, `${path}.yaml`));
   return { title: `${release}/${name}`, scenario, yaml, text, run, state: parseJournal(run, text).state };
 }
 

@@ -1,5 +1,6 @@
 /** Simulates `dpkg-query -W -f=FORMAT [PACKAGE...]` and `dpkg-query --search`. */
 import type { SimProcess } from '../../hosts/process.ts';
+import { packagesByProgram } from '../../packages/service-restarts.ts';
 
 export function simulateDpkgQuery(process: SimProcess): number {
   const { apt } = process.node;
@@ -36,10 +37,12 @@ function runSearch(process: SimProcess): number {
   const missing = process.argv.slice(2).filter((pattern) => {
     const [, file = ''] = /^(?:\*\/systemd\/system|\/usr\/bin)\/(.+)$/.exec(pattern) ?? [];
     const [, library] = /^\*\/(.+)\.so\*$/.exec(pattern) ?? [];
+    const [, program = ''] = /^\*\/([^/*]+)$/.exec(pattern) ?? [];
     const namePattern = ownerPatternsByPath.get(pattern);
     const owner =
       [...installed.keys()].find((name) => namePattern?.test(name)) ??
       library ??
+      (program === '' ? undefined : (packagesByProgram.get(program) ?? program)) ??
       file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
     const found = pattern.startsWith('/boot/vmlinu')
       ? kernels.map((name) => `${name}: /boot/vmlinuz-${name.replace(/^(linux-image|(proxmox|pve)-kernel)-/, '')}`)

@@ -17,6 +17,7 @@ const packagesSchema = z.union([
         source: z.string().optional(),
         changelog: z.union([z.array(z.string()), z.enum(['unreachable', 'missing', 'malformed', 'huge'])]).optional(),
         'requests-reboot': z.boolean().optional(),
+        'stops-containers': z.boolean().optional(),
         older: z.array(z.string()).optional(),
         needs: z.array(z.string()).optional(),
         breaks: z.array(z.string()).optional(),

@@ -85,7 +85,7 @@ export function createInventoryActions(
     const cluster = await discoverCluster(runtime);
     const { inventory, reason, paused } = await collect(cluster);
     await storeOutsideRollbacks(runtime.ports, cluster);
-    await recheckUpdatedMachines(runtime, cluster);
+    await recheckUpdatedMachines(runtime, cluster, inventory);
     await reviewOpenProblems(runtime, cluster, reason === undefined ? inventory : undefined);
     await expireCopiesBetweenRuns(runtime, cluster, isServiceActive);
     const previous = await readInventory(store);

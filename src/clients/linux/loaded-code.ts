@@ -29,12 +29,23 @@ function parseClock(line: string, source: CommandOutputOrigin): (ticks: string) 
   return (ticks) => nowMs - (Number(nowTicks) - Number(ticks)) * tickMs;
 }
 
+/**
+ * `is_login` recognises what ends with an SSH login: sshd's process for it, everything below that, and a user's own systemd. What was
+ * detached from a login, as with tmux, has another parent and counts as a service.
+ */
+const loginTest = [
+  "logins=$(grep -lsaE '^sshd(-session)?: [^ /]+(@| \\[priv\\])' /proc/[0-9]*/cmdline; grep -lsE '/user@[0-9]+\\.service/init\\.scope$' /proc/[0-9]*/cgroup);",
+  'is_login() { case $logins in *"$1/cgroup"*) return;; esac; while [ -n "$logins" ] && [ "$1" != /proc/0 ]; do',
+  'case $logins in *"$1/cmdline"*) return;; esac; stat=$(cat "$1/stat") || break; set -- ${stat##*) }; set -- "/proc/$2"; done; false; };',
+].join(' ');
+
 /** Prints each mapped file that was replaced or may be an interpreter, with the start of the oldest process that has it. */
 export const loadedFilesScript = [
   preamble,
+  loginTest,
   "wanted=' /(usr|lib|lib64|bin|sbin|opt)/.* \\(deleted\\)$|/(lib|ls)?(python|pypy|perl|ruby|php|node|jvm)[^/]*$';",
   'for maps in $(grep -lE "$wanted" /proc/[0-9]*/maps); do',
-  'is_nested "${maps%/*}" || { read_start "${maps%/*}" && sed -nE "\\#$wanted#s#^[^/]*#$start #p" "$maps"; };',
+  'is_nested "${maps%/*}" || is_login "${maps%/*}" || { read_start "${maps%/*}" && sed -nE "\\#$wanted#s#^[^/]*#$start #p" "$maps"; };',
   'done | sort -n | sort -s -u -k2',
 ].join(' ');
 
@@ -63,38 +74,33 @@ export const loadedFilesQuery: Query<LoadedFiles> = rawQuery(
 );
 
 /**
- * For the main process of each service, prints its executable if that was replaced, and the change time of each file among its arguments,
- * which may be its script. Other arguments may be secrets, and stay on the machine. `find -H` follows a link to a script. It
- * blocks on a dead share, and has a timeout of its own, because the `timeout` of uutils around this script would not kill its children.
+ * For the main process of each service, prints the change time of each file among its arguments, which may be its script. Other arguments
+ * may be secrets, and stay on the machine. `find -H` follows a link to a script. It blocks on a dead share, and has a timeout of its own,
+ * because the `timeout` of uutils around this script would not kill its children.
  */
 export const serviceFilesScript = [
   preamble,
-  '{ systemctl show --state=running --property=Id,MainPID "*.service"; echo; } | while IFS== read -r key value; do',
-  'case $key in Id) unit=$value; continue;; MainPID) process=/proc/$value; continue;; esac;',
-  'read_start "$process" || continue;',
-  '{ find "$process/exe" -lname "* (deleted)" -printf "replaced %l\\n";',
-  'tr "\\0" "\\n" < "$process/cmdline" | sed -nE "2,20{\\#^/(usr|opt|srv|var/www)/#p}" |',
-  'while read -r file; do timeout -s KILL 2 find -H "$file" -maxdepth 0 -type f -printf "%C@ %p\\n"; done; } |',
-  'while read -r line; do printf "%s\\n" "$unit $start $line"; done;',
-  'done 2>/dev/null',
+  'for pid in $(systemctl show --state=running --property=MainPID --value "*.service"); do',
+  'read_start "/proc/$pid" || continue;',
+  'tr "\\0" "\\n" < "/proc/$pid/cmdline" | sed -nE "2,20{\\#^/(usr|opt|srv|var/www)/#p}" |',
+  'while read -r file; do timeout -s KILL 2 find -H "$file" -maxdepth 0 -type f -printf "$start %C@ %p\\n"; done;',
+  'done 2>/dev/null; :',
 ].join(' ');
 
-export interface ServiceFile {
-  readonly unit: string;
-  readonly path: string;
-}
-
-/** Lists the executables and the files among the arguments that have changed since their service started. */
-export const changedServiceFilesQuery: Query<readonly ServiceFile[]> = textQuery(
+/** Lists the files among the arguments of services that have changed since their service started. */
+export const changedServiceFilesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'sh', '-c', serviceFilesScript, 'service-files'),
   (text, source) => {
     const [header = '', ...lines] = nonEmptyLines(text);
     const toTimeMs = parseClock(header, source);
-    return lines.flatMap((line): readonly ServiceFile[] => {
-      const pattern =
-        /^(\w[\w@:.\\-]{0,255}) (\d{1,15}) (replaced|[\d.]{1,30}) (\/[^\0]{1,4096}?)(?:\.dpkg-(?:new|tmp))?(?: \(deleted\))?$/;
-      const [unit, ticks, changed, path] = matchOutputOrThrow(line, pattern, 'a file of a service', source);
-      return changed === 'replaced' || Number(changed) * 1000 > toTimeMs(ticks) ? [{ unit, path }] : [];
+    return lines.flatMap((line) => {
+      const [ticks, changed, path] = matchOutputOrThrow(
+        line,
+        /^(\d{1,15}) ([\d.]{1,30}) (\/[^\0]{1,4096})$/,
+        'a file of a service',
+        source,
+      );
+      return Number(changed) * 1000 > toTimeMs(ticks) ? path : [];
     });
   },
 );

@@ -124,7 +124,7 @@ export const keysSchema = z.strictObject({
   restart_for_fixes: enumKey(
     ['none', 'guests', 'all'],
     'guests',
-    'Who is restarted only because a security fix is installed but not in use. `guests`: the guests and other machines that proxroll patches. `all`: nodes too. `none`: nobody, unless you run `proxroll run --reboot-only`. This setting enrols no machine, and `reboot: never` takes precedence. A fix that waits for the next restart is reported by the run that installs it, and stays visible in `proxroll updates`.',
+    'Who is restarted only because a security fix is installed but not in use. `guests`: the guests and other machines that proxroll patches, and a guest with a snapshot or backup for any other update too. `all`: nodes too. `none`: nobody, unless you run `proxroll run --reboot-only`. This setting enrols no machine, and `reboot: never` takes precedence. A fix that waits for the next restart is reported by the run that installs it, and stays visible in `proxroll updates`.',
   ),
   reboot_by: enumKey(
     rebootMethods,

@@ -1,6 +1,6 @@
 /**
  * Handles machines whose need for a restart only becomes known after the upgrade, for example because a package script requests a reboot
- * or a process keeps the old code of a security fix.
+ * or a process keeps the old code of an update.
  *
  * A plan has a `restart` step if the restart is certain. Otherwise it has a `lateRestart`, which its `restartCauses` announce as possible.
  * A restart that was not announced is left as remaining work.
@@ -12,7 +12,12 @@ import { getMachineSettings, withCurrentGuest } from '../../config/machine-setti
 import { admitLateRestart } from '../../gates/approval/plan-revision.ts';
 import type { MachinePlan, SkipReason } from '../../model/plan/plan.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
-import { formatManualRestartAdvice, formatStageRestartCommand, type RestartNeed } from '../../model/restart-facts/restart-need.ts';
+import {
+  describeDeferral,
+  formatManualRestartAdvice,
+  formatStageRestartCommand,
+  type RestartNeed,
+} from '../../model/restart-facts/restart-need.ts';
 import { getAdmittedPlan } from '../approval/admit-revision.ts';
 import type { RunContext } from '../context/run-context.ts';
 import { runOrReturnSkipReason } from '../errors/failures.ts';
@@ -20,25 +25,24 @@ import { getPlannedMachine } from '../context/planned-settings.ts';
 import { getStepStatus, isRestartStep } from '../turns/turn-progress.ts';
 import { getMachinePatchSteps, wasMachineReplannedAfterUpgrade } from '../turns/turn-steps.ts';
 import type { MachinePatchStage } from '../context/runtime.ts';
-import { formatShortList } from '../../model/text/format.ts';
-import { posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { Cause } from '../../model/run/cause.ts';
 import { buildWaveName } from '../journal/turn-waves.ts';
-import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { cmd, type RichText } from '../../model/text/rich-text.ts';
 import { findRestartObstacle } from '../../model/restart-facts/restart-risks.ts';
 import { passRestartGate, readRestartRisks } from './restart-gate.ts';
+
+declare module '../context/per-run-state.ts' {
+  interface PerRunState {
+    /** The answer of each upgraded machine that its turn does not restart. */
+    remainingRestartNeeds?: Map<string, RestartNeed>;
+  }
+}
 
 /**
  * Adds a restart step to the machine's remaining steps if the upgrade requires a restart and proxroll is allowed to perform it. Removes a
  * planned one that is no longer allowed.
- *
- * @returns The machine's answer, if it confirmed that it needs no restart.
  */
-export async function planRestartAfterUpgrade(
-  machinePlan: MachinePlan,
-  stage: MachinePatchStage,
-  context: RunContext,
-): Promise<RestartNeed | undefined> {
+export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<void> {
   const { node, lateRestart } = machinePlan;
   const state = context.state();
   const { rest } = getMachinePatchSteps(node, state);
@@ -56,22 +60,21 @@ export async function planRestartAfterUpgrade(
         wave: buildWaveName('after', node),
         steps: rest.filter((step) => !isRestartStep(step)),
       });
-    return undefined;
+    return;
   }
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
-  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return undefined;
+  if (isForbidden || lateRestart === undefined || wasMachineReplannedAfterUpgrade(node, state) || hasRestBegun) return;
   const need = await readNeed(machinePlan, stage, context);
   // A failed query is ignored here. The verification step handles an unreachable machine, and the query is repeated after that step.
-  if ('why' in need) return undefined;
+  if ('why' in need) return;
   const { reasons, isDeferred } = need;
-  if (reasons.length === 0) return need;
-  if (!isDeferred && isRestartAdmitted(node, context) && (await passRestartGate(machinePlan, stage, context)))
+  if (reasons.length === 0 || isDeferred) (context.perRun.remainingRestartNeeds ??= new Map()).set(node, need);
+  else if (isRestartAdmitted(node, context) && (await passRestartGate(machinePlan, stage, context)))
     await context.record({
       type: 'steps.planned',
       wave: buildWaveName('after', node),
       steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest],
     });
-  return undefined;
 }
 
 /** `restart_for_fixes` may have changed during a pause. */
@@ -95,30 +98,32 @@ export async function listPendingRestartNotes(
   return readRestartNotes(await readNeed(machinePlan, stage, context), machinePlan, stage, context);
 }
 
-/**
- * Warns of the services that a verified machine without a restart still runs in their old version, and returns its restart notes.
- *
- * @param confirmed - The result of `planRestartAfterUpgrade`, which saves asking again.
- */
-export async function reportOldCode(
+/** Like `listPendingRestartNotes`, for a machine that has completed its turn. */
+export async function listRestartNotesOfTurn(
   machinePlan: MachinePlan,
-  confirmed: RestartNeed | undefined,
   stage: MachinePatchStage,
   context: RunContext,
 ): Promise<readonly Cause[]> {
-  const need = confirmed ?? (await readNeed(machinePlan, stage, context));
-  const services = 'why' in need ? [] : (need.outdatedServices ?? []);
-  const subject = machinePlan.node;
-  const headline = `the update is not in use or verified in ${formatShortList(services)}, where the old program still runs`;
-  if (services.length > 0 && !context.state().warnings.some((old) => old.subject === subject && old.headline === headline))
-    await context.record({
-      type: 'warned',
-      subject,
-      headline,
-      advice: rich`on ${subject}: ${cmd`systemctl restart ${posixQuoteAll(services)}`}`,
-      isRestartDue: true,
-    });
-  return readRestartNotes(need, machinePlan, stage, context);
+  return readRestartNotes(await readRemainingNeed(machinePlan, stage, context), machinePlan, stage, context);
+}
+
+/** Returns true if an upgraded machine ends its turn with old code, or if that is unknown. */
+export async function isRestartLeft(machinePlan: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<boolean> {
+  const need = await readRemainingNeed(machinePlan, stage, context);
+  return 'why' in need || need.reasons.length > 0;
+}
+
+/** The machine is asked once, so that the fate of its snapshot and the result of its turn agree. */
+async function readRemainingNeed(
+  machinePlan: MachinePlan,
+  stage: MachinePatchStage,
+  context: RunContext,
+): Promise<RestartNeed | SkipReason> {
+  if (getMachinePatchSteps(machinePlan.node, context.state()).rest.some(isRestartStep)) return noNeed;
+  const needs = (context.perRun.remainingRestartNeeds ??= new Map<string, RestartNeed>());
+  const need = needs.get(machinePlan.node) ?? (await readNeed(machinePlan, stage, context));
+  if (!('why' in need)) needs.set(machinePlan.node, need);
+  return need;
 }
 
 async function readRestartNotes(
@@ -147,7 +152,8 @@ async function readRestartNotes(
       },
     ];
   const unannounced = isRestartUnannounced(machinePlan, context) ? ' but the plan did not announce it' : '';
-  const obstacle = isDeferred ? ' but restart_for_fixes is set to none' : unannounced;
+  const isLeftToOwner = machinePlan.lateRestart === undefined && restartsGuestsForFixes(context.runtime.config);
+  const obstacle = isDeferred && !isLeftToOwner ? ` but ${describeDeferral(restartsGuestsForFixes(context.runtime.config))}` : unannounced;
   return [
     {
       code: 'restart.due',
@@ -207,7 +213,10 @@ function formatAdviceToRestartByHand(node: string, context: RunContext): RichTex
   return formatManualRestartAdvice(node, through && { ...through, node: through.node.name });
 }
 
-function readNeed({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext) {
-  const none: RestartNeed = { reasons: [], isDeferred: false };
-  return runOrReturnSkipReason(node, context.runtime, () => (step === undefined ? none : (stage.readRestartNeed?.(step, context) ?? none)));
+const noNeed: RestartNeed = { reasons: [], isDeferred: false };
+
+function readNeed({ node, steps: [step] }: MachinePlan, stage: MachinePatchStage, context: RunContext): Promise<RestartNeed | SkipReason> {
+  return runOrReturnSkipReason(node, context.runtime, () =>
+    step === undefined ? noNeed : (stage.readRestartNeed?.(step, context) ?? noNeed),
+  );
 }

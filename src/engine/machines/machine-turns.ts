@@ -13,7 +13,7 @@ import type { RunContext } from '../context/run-context.ts';
 import { betweenMachines, CancelRequestedError, ignoringPause, pauseBetweenMachinesIfRequested } from '../requests/control-requests.ts';
 import { runOrReturnSkipReason } from '../errors/failures.ts';
 import { finishCancelledTurn } from './cancelled-turns.ts';
-import { planRestartAfterUpgrade, reportOldCode } from './late-restart.ts';
+import { listRestartNotesOfTurn, planRestartAfterUpgrade } from './late-restart.ts';
 import { findPastRestart } from './past-restart.ts';
 import { getPlannedSettings } from '../context/planned-settings.ts';
 import { listStepsToRepeatBefore } from './repeated-steps.ts';
@@ -359,14 +359,13 @@ async function runTurn(
   // hooks run and its silences end now.
   if (kind === 'split' && isGuestRestartDeferredToNodeReboot(node, context.state()))
     return warnAboutFailedHooks(await endTurnDisruptions(node, 'success', context), context);
-  const confirmedNeed = await planRestartAfterUpgrade(machinePlan, stage, context);
+  await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachinePatchSteps(node, context.state());
   if (wasVerifiedWithoutRestart(node, context.state()))
     await context.record({ type: 'steps.planned', wave: buildWaveName('after', node), steps: rest });
   await runSteps(rest, queues, context);
   if (isMachineFinishedOrSkipped(node, context)) return;
-  const rebooted = getMachinePatchSteps(node, context.state()).rest.some(isRestartStep);
-  const restartNotes = rebooted ? [] : await reportOldCode(machinePlan, confirmedNeed, stage, context);
+  const restartNotes = await listRestartNotesOfTurn(machinePlan, stage, context);
   // The plan is read again, because further packages may have been admitted during the turn.
   const admitted = findMachinePlan(node, context.state()) ?? machinePlan;
   await endRejectionsOfVerifiedGuest(admitted, context);

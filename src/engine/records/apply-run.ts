@@ -7,7 +7,8 @@ import { matchRecordsToGuests } from './match-cluster.ts';
 import { addCopiesOfRun, forgetForeignCopies, listCopiesBeforeTurn, releaseCopies } from './run-copies.ts';
 import { updateDoubt, updateFailedRollback, updateFaults } from './run-faults.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
-import { updateHarmfulUpdate, updateVersionsAwaitingRestart } from './harmful-update.ts';
+import { updateHarmfulUpdate } from './harmful-update.ts';
+import { addUnusedUpdates, judgeUnusedUpdates } from './unused-updates.ts';
 import { updateUnrelatedDamage } from './unrelated-damage.ts';
 import { getStepRecoveryData, isRunOver, type RunState } from '../journal/run-state.ts';
 import { listTurnSteps } from '../turns/turn-progress.ts';
@@ -29,7 +30,7 @@ const runUpdates: readonly RunUpdate[] = [
   updateLastTurn,
   updatePatchDates,
   updateHarmfulUpdate,
-  updateVersionsAwaitingRestart,
+  addUnusedUpdates,
   updateUnrelatedDamage,
   forgetUndoneRuns,
   addTakenBackWork,
@@ -41,6 +42,7 @@ const runUpdates: readonly RunUpdate[] = [
   addAutostartLeftOff,
   updateDoubt,
   updateFailedRollback,
+  judgeUnusedUpdates,
   updateRecheck,
   releaseCopies,
   forgetForeignCopies,

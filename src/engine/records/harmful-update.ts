@@ -1,14 +1,12 @@
-/** Remembers the update that has broken a machine, which of its versions have worked on others, and which are not in use yet. */
+/** Remembers the update that has broken a machine, and which of its versions have worked on others. */
 import { wasDamagedBefore } from '../../gates/failure-limits/failed-updates.ts';
 import { getVersionKey } from '../../model/packages/suspect-update.ts';
-import { hasAutomaticRollback } from '../../model/plan/plan.ts';
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
-import type { CauseCode } from '../../model/run/cause.ts';
 import { listRemainingCauses } from '../../model/run/event.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../turns/turn-updates.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
-import { getInstalledPackages, wasRolledBack } from '../turns/machine-changes.ts';
+import { wasRolledBack } from '../turns/machine-changes.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
 
 type HarmfulUpdate = NonNullable<MachineRecord['harmfulUpdate']>;
@@ -41,8 +39,8 @@ export function listPasses(versions: readonly string[], state: RunState): Map<st
     const shared = listSuspectedUpdates(turn, state)
       .map(getVersionKey)
       .filter((version) => versions.includes(version));
-    // A machine whose restart was held back has passed with the old code.
-    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || hasLeft(turn.node, ['restart.withheld'], state)) continue;
+    // A machine whose restart is still due has passed with the old code.
+    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || hasLeftRestart(turn.node, state)) continue;
     if (['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
   }
   return passes;
@@ -60,18 +58,7 @@ export function findBlamedVersions(title: string, wasDamaged: boolean, state: Ru
   return isBlameless ? [] : listSuspectedUpdates(turn, state).map(getVersionKey);
 }
 
-/** Only the newest version of each package is kept, and the list ends with the first turn that leaves no restart due. */
-export function updateVersionsAwaitingRestart(record: MachineRecord, state: RunState): MachineRecord {
-  const { versionsAwaitingRestart: earlier = [], ...rest } = record;
-  const turn = record.lastTurn?.run === state.run ? findMachinePlan(record.title, state) : undefined;
-  if (turn === undefined || record.lastTurn?.result === 'failed-unchanged') return record;
-  if (!hasLeft(record.title, ['restart.due', 'restart.withheld'], state)) return rest;
-  const installed = getInstalledPackages(record.title, state).set.changes.map(({ name, to }) => ({ name, to }));
-  const unchanged = earlier.filter(({ name }) => installed.every((change) => change.name !== name));
-  const versions = hasAutomaticRollback(turn) ? unchanged : [...unchanged, ...installed];
-  return versions.length === 0 ? rest : { ...rest, versionsAwaitingRestart: versions };
-}
-
-function hasLeft(title: string, codes: readonly CauseCode[], { nodesDone }: RunState): boolean {
-  return nodesDone.some((turn) => turn.node === title && listRemainingCauses(turn).some(({ code }) => codes.includes(code)));
+export function hasLeftRestart(title: string, { nodesDone }: RunState): boolean {
+  const causes = nodesDone.flatMap((turn) => (turn.node === title ? listRemainingCauses(turn) : []));
+  return causes.some(({ code }) => code === 'restart.due' || code === 'restart.withheld');
 }

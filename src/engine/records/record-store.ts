@@ -44,7 +44,16 @@ type GuestList = Pick<ClusterState, 'guests' | 'namedGuests'>;
 
 const summarySchema = fileSchema.pick({ namedGuests: true }).extend({
   machines: z.array(
-    machineRecordSchema.pick({ title: true, guest: true, brokenRepositories: true, unverified: true, ignoredShutdown: true }),
+    machineRecordSchema.pick({
+      title: true,
+      guest: true,
+      brokenRepositories: true,
+      unverified: true,
+      ignoredShutdown: true,
+      isGone: true,
+      harmfulUpdate: true,
+      versionsAwaitingRestart: true,
+    }),
   ),
 });
 export type RecordSummary = z.infer<typeof summarySchema>;

@@ -27,7 +27,6 @@ export function addOutsideRollback(record: MachineRecord, { vmid, atMs, runs, su
     ...forgetRuns(record, runs),
     unverified: record.unverified?.map((turn) => (runs.includes(turn.run) ? { ...turn, isRollbackWanted: undefined } : turn)),
     outsideRollback: { atMs, runs: undone },
-    versionsAwaitingRestart: undefined,
     harmfulUpdate: { versions: suspects.map(getVersionKey), passedElsewhere: [], isInstalled: false, atMs },
   };
   return addMissingWork(noted, vmid, suspects, { run: runs[0] ?? '', sinceMs: atMs });
@@ -74,6 +73,7 @@ function forgetRuns(record: MachineRecord, runs: readonly string[]): MachineReco
     recheck: record.recheck && isStanding(record.recheck) ? record.recheck : undefined,
     // The rollback has restarted the guest.
     copyBeforeRestart: undefined,
+    versionsAwaitingRestart: undefined,
     copies: record.copies?.map((copy) => (isStanding(copy) || copy.backup !== undefined || isSavedState(copy) ? copy : release(copy))),
   };
 }

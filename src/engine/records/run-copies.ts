@@ -106,7 +106,7 @@ export function releaseCopies(record: MachineRecord, state: RunState): MachineRe
   const turn = state.nodesDone.find(({ node }) => node === title);
   if (turn === undefined) return { ...record, copyBeforeRestart: first };
   const declined = listRemainingWorkNotes(title, state);
-  const beforeRestart = turn.left.length > declined.length ? first : undefined;
+  const beforeRestart = turn.left.length > declined.length || record.versionsAwaitingRestart !== undefined ? first : undefined;
   const hasUpgraded = declined.length === 0 && changes.some(({ step }) => isUpgradeStep(step));
   return {
     // Unlike a backup, a snapshot grows and keeps its guest from moving.

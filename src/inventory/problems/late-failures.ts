@@ -1,4 +1,4 @@
-/** Checks each machine once more at the first refresh after its update or repair. What has failed since opens a problem, and nothing is rolled back. */
+/** Checks each machine once more at the first refresh after its update, its repair, or the start that has put its update to use. What has failed since opens a problem, and nothing is rolled back. */
 import { readRun } from '../../engine/stored-runs/stored-runs.ts';
 import { listTurnSteps } from '../../engine/turns/turn-progress.ts';
 import { readMachineRecords, updateMachineRecords } from '../../engine/records/record-store.ts';
@@ -14,6 +14,8 @@ import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
 import { listLateFailures } from './inspect-damage.ts';
 import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
+import type { Inventory } from '../../model/inventory/inventory.ts';
+import { noteUpdatesInUse } from '../../model/records/unused-updates.ts';
 
 type Recheck = NonNullable<MachineRecord['recheck']>;
 
@@ -23,8 +25,9 @@ export const minRecheckAgeMs = 60 * 60_000;
 const maxAgeMs = 7 * 24 * 60 * 60_000;
 const maxConcurrentChecks = 4;
 
-export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterState): Promise<void> {
+export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterState, inventory: Inventory): Promise<void> {
   const nowMs = runtime.ports.clock.now();
+  await updateMachineRecords(runtime.ports, (records) => records.map((record) => noteUpdatesInUse(record, inventory, nowMs)), cluster);
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
   const found = new Map<string, UnverifiedTurn | undefined>();
   const limit = createSemaphore(maxConcurrentChecks);
@@ -73,8 +76,16 @@ async function inspect(
   return listLateFailures(step, context);
 }
 
-function toLateDamage({ run, title, copies }: Recheck, failures: readonly string[], sinceMs: number): UnverifiedTurn | undefined {
-  const cause = toSingleLine(`it worked after its update, but since then ${failures.join('; ')}`, maxReasonLength);
+function toLateDamage(
+  { run, title, copies, followsRestart }: Recheck,
+  failures: readonly string[],
+  sinceMs: number,
+): UnverifiedTurn | undefined {
+  const since =
+    followsRestart === true
+      ? 'its update has come into use with a later start, and since then'
+      : 'it worked after its update, but since then';
+  const cause = toSingleLine(`${since} ${failures.join('; ')}`, maxReasonLength);
   const advice = [
     { text: 'check the log on the machine', command: 'journalctl -b -e' },
     { text: 'to see what was installed', command: `proxroll report ${run}` },

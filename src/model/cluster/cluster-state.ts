@@ -19,6 +19,7 @@ import type { KernelDecisions, LeadNodeTrial } from '../kernels/kernel-waits.ts'
 import type { PackageSet } from '../packages/package-set.ts';
 import type { NamedGuest } from '../records/named-guests.ts';
 import type { RestartRiskFacts } from '../restart-facts/restart-risks.ts';
+import type { SuspectUpdate } from '../packages/suspect-update.ts';
 
 export interface ClusterState {
   readonly takenAtMs: number;
@@ -26,6 +27,8 @@ export interface ClusterState {
   readonly ownNode: string;
   /** What the restart gate needs to know of the guests that a drain would restart. */
   readonly guestRiskFacts?: readonly { readonly vmid: number; readonly facts: RestartRiskFacts }[];
+  /** The versions that have broken other machines, and that a restart of these guests would put to use. */
+  readonly suspectRestarts?: readonly { readonly vmid: number; readonly suspects: readonly SuspectUpdate[] }[];
   readonly membership: ClusterMembership;
   /** The nodes are sorted by name. */
   readonly nodes: readonly NodeFacts[];

@@ -17,7 +17,7 @@ const purposes: Readonly<Record<ReasonToStay, string>> = {
   repair: 'from before a problem that has ended (kept until its next update)',
   newest: 'its newest copy (kept until the next one)',
   'last-update': 'for taking its last update back',
-  restart: 'from before an upgrade (kept until its restart)',
+  restart: 'from before an update that is not in use yet (kept until its restart)',
   turn: 'from the current run',
 };
 
@@ -25,7 +25,7 @@ const purposes: Readonly<Record<ReasonToStay, string>> = {
 export function describeCopyVerdict(verdict: CopyVerdict): string {
   if (!verdict.stays)
     return `no longer needed (deleted ${verdict.copy.retention === undefined ? 'by its next run' : 'as soon as possible'})`;
-  return `${purposes[verdict.reason]}${verdict.untilMs === undefined ? '' : ` (kept until ${formatZonedDateTime(verdict.untilMs)})`}`;
+  return `${purposes[verdict.reason]}${verdict.untilMs === undefined || verdict.reason === 'restart' ? '' : ` (kept until ${formatZonedDateTime(verdict.untilMs)})`}`;
 }
 
 /** A snapshot that outlasts its guest's problem, and that only the administrator deletes. */

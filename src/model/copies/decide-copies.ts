@@ -5,6 +5,7 @@
 import { isOwnCopy, isSavedState, type GuestCopy } from '../records/guest-copy.ts';
 import { listUnpassedTurns, type MachineRecord } from '../records/machine-record.ts';
 import { listCopiesHeldForDamage, listHeldCopies } from './held-copies.ts';
+import { findCopyBeforeUnusedUpdate } from '../records/unused-updates.ts';
 
 export interface CopyFacts {
   readonly nowMs: number;
@@ -25,8 +26,13 @@ export interface CopyFacts {
   readonly isPoolShort?: boolean;
 }
 
-/** `keepDays` is 0 if the turn has changed nothing, has been undone, or was planned to keep no snapshot. */
-export type TurnEnd = { readonly kind: 'doubtful' | 'command-failed' } | { readonly kind: 'passed'; readonly keepDays: number };
+/**
+ * `keepDays` is 0 if the turn has changed nothing, has been undone, or was planned to keep no snapshot. `awaitsRestart` is true if the
+ * update is not in use yet, and there is room for its snapshot.
+ */
+export type TurnEnd =
+  | { readonly kind: 'doubtful' | 'command-failed' }
+  | { readonly kind: 'passed'; readonly keepDays: number; readonly awaitsRestart?: boolean };
 
 /**
  * | reason           | the copy                                                        | stays until                           |
@@ -41,7 +47,7 @@ export type TurnEnd = { readonly kind: 'doubtful' | 'command-failed' } | { reado
  * | `repair`         | is from before damage that has been repaired or accepted        | the next update                       |
  * | `newest`         | is the newest                                                   | the next one                          |
  * | `last-update`    | is the backup from before the last update that changed anything | its date                              |
- * | `restart`        | is from before an upgrade whose restart is still to come        | that restart                          |
+ * | `restart`        | is from before the first update that has never run              | that has run, and at least its date   |
  * | `turn`           | is the current run's snapshot                                   | its turn, or else the next run, ends it |
  */
 export type ReasonToStay =
@@ -82,7 +88,9 @@ export function decideCopies(record: MachineRecord, facts: CopyFacts): readonly 
   const decide = (copy: GuestCopy): Fate => {
     const rivals = isCorrupt(copy) ? record : intact;
     const isOfRun = copy.run === run && copy.backup === undefined && copy.retention === undefined;
+    const isFirstUnused = turnEnd?.kind === 'passed' && turnEnd.awaitsRestart === true && findCopyBeforeUnusedUpdate(record) === undefined;
     if (!isOwnCopy(copy) && !(copy.state === 'unchecked' && copy.retention !== undefined)) return stay('not-own');
+    if (isFirstUnused && copy.run === run && copy.backup === undefined) return stayForRestart(copy.atMs + turnEnd.keepDays * dayMs);
     if (isOfRun && turnEnd !== undefined) return decideAtTurnEnd(copy, turnEnd, facts);
     if (isUsedByRollback(copy, record, facts)) return stay('rollback');
     if (listCopiesHeldForDamage(rivals).includes(copy)) return stay('damage');
@@ -99,6 +107,10 @@ function stay(reason: ReasonToStay): Fate {
 
 function go(reason: ReasonToGo): Fate {
   return { stays: false, reason };
+}
+
+function stayForRestart(untilMs: number): Fate {
+  return { stays: true, reason: 'restart', untilMs };
 }
 
 function stayUntil(reason: ReasonToStay, untilMs: number, { nowMs }: CopyFacts): Fate {
@@ -138,6 +150,7 @@ function decideKeptSnapshot(copy: GuestCopy, record: MachineRecord, facts: CopyF
   );
   const kept = lasting.filter((other) => other.retention !== undefined && !isSavedState(other) && !held.includes(other));
   if (facts.isPoolShort === true && (kept.length < 2 || sortByAge(kept, facts).at(-1) !== copy)) return go('in-the-way');
+  if (findCopyBeforeUnusedUpdate(record) === copy) return stayForRestart(getEndMs(copy, facts));
   const excess = Math.max(kept.length - maxCopiesOfKind, lasting.length - maxCopiesOfGuest, 0);
   const isReplaced = sortByAge(kept, facts).slice(0, -1).slice(0, excess).includes(copy);
   return isReplaced ? go('replaced') : stayUntil('kept-snapshot', getEndMs(copy, facts), facts);

@@ -115,7 +115,7 @@ export interface MachinePlan {
   readonly note?: string;
 }
 
-export const restartCauseKinds = ['security-fix', 'unread-changelog', 'reboot-request', 'update-command'] as const;
+export const restartCauseKinds = ['old-code', 'security-fix', 'unread-changelog', 'reboot-request', 'update-command'] as const;
 
 export interface RestartCause {
   readonly kind: (typeof restartCauseKinds)[number];

@@ -60,7 +60,7 @@ export interface DueRestartFacts {
   readonly rebootRequiredBy: readonly string[];
   /** They were installed since the last boot. */
   readonly changed: readonly string[];
-  /** They have a security fix that is not in use. */
+  /** They have an update that is not in use. */
   readonly unusedFixes: readonly string[];
 }
 

@@ -16,6 +16,7 @@ export function describeRestartCauses(causes: readonly RestartCause[]): string {
 function describeRestartCause({ kind, packages }: RestartCause): string {
   const names = formatShortList(packages);
   switch (kind) {
+    case 'old-code':
     case 'security-fix':
       return `old code of ${names} is still in use after the upgrade`;
     case 'unread-changelog':

@@ -66,7 +66,7 @@ export const machineRecordSchema = z.object({
   /** The turn whose services the next refresh checks once more. Its copy waits for that after a repair, or once a refresh has missed it. */
   recheck: unverifiedTurnSchema
     .pick({ run: true, title: true, copies: true })
-    .extend({ atMs: z.number(), holdsCopy: z.literal(true).optional() })
+    .extend({ atMs: z.number(), holdsCopy: z.literal(true).optional(), followsRestart: z.literal(true).optional() })
     .optional(),
   /** It is missing for a node. */
   patchDates: patchDatesSchema.optional(),
@@ -84,9 +84,9 @@ export const machineRecordSchema = z.object({
   /** Set while the machine reaches none of its repositories. */
   outage: faultSchema.optional(),
   harmfulUpdate: harmfulUpdateSchema.optional(),
-  /** What turns without automatic rollback have installed since the machine has needed a restart. */
+  /** What turns have installed since the machine has needed a restart; see `unused-updates.ts`. Releases up to 0.9.0 stored no run. */
   versionsAwaitingRestart: z
-    .array(z.object({ name: z.string(), to: z.string() }))
+    .array(z.object({ name: z.string(), to: z.string(), run: z.string().optional() }))
     .readonly()
     .optional(),
   /** When the guest last went back to one of proxroll's snapshots in Proxmox VE, and the latest runs that were undone that way. */

@@ -25,6 +25,8 @@ const turnBriefSchema = z.object({
   wasVerified: z.literal(true).optional(),
   /** True if the turn has shown that the update was not the cause. */
   isUpdateCleared: z.literal(true).optional(),
+  /** An earlier update that had never run before the start that failed, and whether the turn's copy is from before it. */
+  unusedUpdate: z.object({ description: z.string(), hasCopy: z.boolean() }).optional(),
   /** True if nothing has failed, but a person has taken the update back. */
   isTakenBack: z.literal(true).optional(),
   /** The period whose writes a rollback has discarded, and the updates that it has taken back. */

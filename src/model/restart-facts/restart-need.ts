@@ -16,22 +16,52 @@ export function listRestartReasons(
   unusedFixes: QueryResult<readonly string[]> = knownValue([]),
 ): QueryResult<readonly string[]> {
   if (systemReasons.length > 0) return knownValue(systemReasons);
-  return mapQueryResult(unusedFixes, (names) =>
-    names.length === 0
-      ? []
-      : [
-          `the security ${names.length === 1 ? 'fix' : 'fixes'} for ${formatShortList(names)} ${names.length === 1 ? 'is' : 'are'} not in use`,
-        ],
-  );
+  return mapQueryResult(unusedFixes, (names) => describeUnused(names, 'security fix for', 'security fixes for'));
+}
+
+function describeUnused(names: readonly string[], singular: string, plural: string): readonly string[] {
+  if (names.length === 0) return [];
+  const [subject, verb] = names.length === 1 ? [singular, 'is'] : [plural, 'are'];
+  return [`the ${subject} ${formatShortList(names)} ${verb} not in use`];
+}
+
+/** The packages of a guest or another machine whose new version is installed while a service still runs the old one. */
+export interface OldCode {
+  readonly fixes: QueryResult<readonly string[]>;
+  /** These are proxroll's own updates, whether or not they fix anything. */
+  readonly updates: QueryResult<readonly string[]>;
+}
+
+/** Like `listRestartReasons`, but any update that is not in use counts. A security fix is reason enough. */
+export function listOldCodeReasons(systemReasons: readonly string[], { fixes, updates }: OldCode): QueryResult<readonly string[]> {
+  const reasons = listRestartReasons(systemReasons, fixes);
+  if (!reasons.known || reasons.value.length > 0) return reasons;
+  return mapQueryResult(updates, (names) => describeUnused(names, 'update of', 'updates of'));
+}
+
+export interface OldCodePolicy {
+  /** False with `restart_for_fixes: none`. */
+  readonly restartsForFixes: boolean;
+  /** True if a copy from before the update exists. Without one, only a security fix is worth the risk of a restart. */
+  readonly hasWayBack: boolean;
+}
+
+/** Returns true if old code is the only reason for a restart, and is left to wait for the next one. */
+export function isRestartDeferred(systemReasons: readonly string[], oldCode: OldCode, policy: OldCodePolicy): boolean {
+  if (isRestartOnlyForFixes(systemReasons, oldCode.fixes)) return !policy.restartsForFixes;
+  return isRestartOnlyForFixes(systemReasons, oldCode.updates) && !(policy.restartsForFixes && policy.hasWayBack);
+}
+
+/** Says why a restart is deferred. */
+export function describeDeferral(restartsForFixes: boolean): string {
+  return restartsForFixes ? 'it has no snapshot or backup to go back to' : 'restart_for_fixes is set to none';
 }
 
 export interface RestartNeed {
   /** The list is empty if the machine needs no restart. */
   readonly reasons: readonly string[];
-  /** True if the only reasons are security fixes, and `restart_for_fixes` lets them wait. */
+  /** The result of `isRestartDeferred`. */
   readonly isDeferred: boolean;
-  /** The services that still run a program which this turn has replaced. They are no reason for a restart. */
-  readonly outdatedServices?: readonly string[];
 }
 
 /** Returns whether unused security fixes are the only reason for a restart. The parameters are those of `listRestartReasons`. */

@@ -27,9 +27,9 @@ export const sourceWords: string = `
 /io.containerd.snapshotter.v1.overlayfs/metadata.db /issue /journal.jsonl /key.pem /kills.json /late-damage.json /lib/modules
 /lib/systemd/system /log /lost-journal /lrm_status /lxc /main /maintenance-off /message /metrics /migrate
 /mnt/data/proxroll-update /mnt/pve /mnt/saved /nginx /nginx/certificates /nodes /nodes/localhost/apt/versions /nonexistent
-/nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /pg_wal /plan /proc /proc/1/stat
-/proc/cpuinfo /proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/mounts /proc/net/arp /proc/net/rpc/nfsd /proc/net/unix
-/proc/self /proc/self/fd/3 /proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats
+/nowayout /nvme /open /opt /opt/app /org/freedesktop/systemd1/unit/proxroll_2etimer /p /passed /pg_wal /plan /proc /proc/0
+/proc/1/stat /proc/cpuinfo /proc/drbd /proc/mdstat /proc/meminfo /proc/modules /proc/mounts /proc/net/arp /proc/net/rpc/nfsd
+/proc/net/unix /proc/self /proc/self/fd/3 /proc/self/fd/4 /proc/self/mounts /proc/self/ns/pid /proc/spl/kstat/zfs/arcstats
 /proc/sys/kernel/bootloader_type /proc/sys/kernel/kexec_load_disabled /proc/sys/kernel/panic /proc/sys/kernel/random/boot_id
 /proc/uptime /prove /proxroll-maintenance.conf /proxy/network /qemu /qemu-server /reboot /recipe /reject /restart /resume-attempt
 /return /root /root/.ssh/id_ed25519 /root/.ssh/id_rsa /root/.ssh/known_hosts /rootfs /run /run/openrc /run/openrc/started
@@ -143,48 +143,48 @@ environment environments eof eol eol-lts eol-server epoch epochnum eq eqs equals
 es esac essential established estimate estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event
 events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded
 excludedpaths excludes excluding exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart
-executable execute executed executes executing exist exists exit exit_on_lock exitcode exited expand expands expect expected
-expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters exposes exposure exposure.json
-ext4 extendedkeyusage extension extensions external extfile extra extra-time extractconfig f f1 f3 f6
-f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-later
-failed-service failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback
-fallen falls false far faster fat fault faults fdb feature features fedora fell fell-back fence fenced fencing fetch fetch.failed
-fetched fetching few fewer fewest fi field figures file file-server filename files files.has files.left files.log files.pipe
-files.result filesystem filesystems filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding findings findmnt
-fine fingerprint finish finished finishes finishing fired firewall firing firmware firmwaretimestampmonotonic first first-attempt
-first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder folders follow
-follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
-force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
-form-data form-string format formerr found found-done four fourth fragmentpath free free-space freebytes freeze freezes fri friday
-from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function further further-advice
-fuse fw g g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi
-gib git give give-up give_up given gives giving gks glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on
-going gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg
-grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard
-guard-off guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status
-guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy guest-rollback guest-state guest-stopped
-guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays guest.unresponsive guestlisterror guestrollback guests
-guests-after guests-at-risk guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha
-ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on
-ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half
-half-installed halt hamigrate hand hand-over handing handler handling handover handshake hang hangs haos happen happened happening
-happens hard hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers
-heading heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held
-held-foreign held-packages held-up help here hex hi hibernated hibernation hidden high history hit hold hold_paths holder holds
-holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop
-host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests
-hostshell hour hours household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo
-ibd ice id id_ed25519 id_like id_net_name identified identify identity idle if if-online if-possible iface ifs ifupdown2 ignore
-ignored ignores ignoresigpipe image images images.filter implicit import important imported impossible in in-flight in-progress
-in-the-way in-use inactive inactiveexittimestamp include include-system-site-packages includes incompatible incomplete
-inconsistent index index+1 indexes indextargets indirect info information information_source informational ingrub ingrub.known
-ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inspection inst install
-installation installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery
-installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes
-internal internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate
-invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_nested is_running isbookmark
-iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued issuer
-issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
+executable execute executed executes executing exist exists exit exitcode exited expand expands expect expected expects expire
+expired expires explain export exporter exporter-flag exporter_build_info exporters exposes exposure exposure.json ext4
+extendedkeyusage extension extensions external extfile extra extra-time extractconfig f f1 f3 f6 f77379a8490b408bbe5f6940505a777b
+fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-later failed-service failed-starts failed-unchanged
+failed-units failedunits failing fails failsafe failure failures fall fallback fallen falls false far faster fat fault faults fdb
+feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures
+file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror
+fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing
+fired firewall firing firmware firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken
+fixed fixes fixing flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for
+forbidden forbids force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot
+foreign.unparsable foresee foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth
+fragmentpath free free-space freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype
+fsys-tarfile fu fulfilled full fully function further further-advice fuse fw g g-s garbage gate gateway gave gb ge generate
+generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given gives giving gks
+glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg
+grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2
+grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent
+guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves
+guest-policy guest-rollback guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays
+guest.unresponsive guestlisterror guestrollback guests guests-after guests-at-risk guests.canaries guests.patch guests.policy
+guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance
+ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped
+ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling
+handover handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted
+hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health
+health_err health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated
+hibernation hidden high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result
+hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
+hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http
+http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified
+identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
+images.filter implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive
+inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
+indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd
+input input-data inrelease insecure inside inspect inspected inspection inst install installation installed installed.find
+installed.includes installed.known installed.value installed_version installedpackagesquery installing installs installtime
+instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret
+interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip
+ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_login is_nested is_running isbookmark iscertain iscsi
+iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued issuer issues it item
+items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
 journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages
 keep-kernel keeping keeps keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log
 kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
@@ -204,8 +204,8 @@ loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loader
 loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked
 locked-out locks lockwait log log-read logfiles logged logger logging logicalreferenced login loginctl logins loglevelmax logout
 logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command
-lost-race lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsblk lstart lsxe lt lu luks luksdump
-lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+lost-race lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsae lsblk lse lstart lsxe lt lu luks
+luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-hold machine-version machines machines.json
 machines.name.host made madison mail mail-from mail-rcpt mailerror main mainpid maintainer maintainers maintenance
 maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
@@ -241,7 +241,7 @@ nothing-to-report notice notieragent notification notifications notify notime no
 npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy
 ntpsynchronized nul null number numbered numeric nuser-agent nvidia nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object
 object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of off off-during-runs
-off-node offer offered offers official offline offline-migration offset often ok ok-to-stop old old-kernel
+off-node offer offered offers official offline offline-migration offset often ok ok-to-stop old old-code old-kernel
 old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure
 on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only only-older only-upgrade onto oom open
 open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating
@@ -258,8 +258,8 @@ patches patching path path.replaceall paths pause pause-and-cancel pause-between
 pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period
 periodic perl permanently permission permissions persists person personalities pg_availability pg_database pg_degraded
 pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased
-php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pidof pile
-pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned
+php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pile pin
+pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned
 pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
 plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman podman-restart.service point
 policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
@@ -268,81 +268,81 @@ portals ports positive posix possible possible-failure possibly possibly-worse p
 postgresql postgresql-17 postinst postpone postponed power power-cycle ppid pr pre-invoke precheck precondition preconditions
 predict pref prefer preferences preferencesparts prefers prefetch-drain prefix prelook preparation prepare prepared preparing
 present present.length present.some presents pretty_name prevent prevents preview previous previously print print-architecture
-print-uris print_new_entries print_pins printed printf prints priorities priority private privileged privileges probably probe
-probed probes problem problems problems.html proc procedure proceed process processes processess processing processstoppederror
-produced program program.js programs programss progress prometheus promises prompt property prose protect protect-off
-protect.failed protected protection protects proto prove proven provide provides provisioned provisioner provisioner-password-file
-proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager proxmox-backup-server
-proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed
-proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog proxroll-config proxroll-config.5
-proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket proxroll-page.service proxroll-page.socket
-proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs
-proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy
-proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps psql pub public publickey published pubout purge
-purged_snapdirs purging purpose push put put-back puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware
-pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0
-pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon
-pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest pveversion pwd pxarexclude py pypy python python3 python3-venv python3.11
-python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi
-qm qmcreate qmdestroy qmigrate qmp_capabilities qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying
-querystring question queued quick quick-boots quiet quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq
-rabbitmq-server radio radosgw rahz raid raid-complete raise ran rand random raspbian raw rb rbd rc-service rc-status rc.starting
-rdb re-enable re-enabled reach reachable reached reaches reactivated read read-only read-rejections read_start readable
-readbootkernelconfiguration reader reading readlink readonlycommand reads ready real really reason reasons rebalance rebalancing
-reboot reboot-due reboot-given-up reboot-method reboot-only reboot-request reboot-required reboot.announced reboot.deadline
-reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted rebooting rebootonly reboots rebuild rebuilds rebuilt receive
-receive_guests received receiver receivers receivers.json receives recent recent_crash recent_mgr_module_crash recently recipe
-recipes recommended record recorded recording records recover recovered recovering recovery recovery_deletes recreate recreated
-recreating recur recursive red reduce redundancy reef references refreservation refresh refresh-cluster refresh-machines
-refresh.failed refreshed refreshing refuse refused refusedcommanderror refuses regid registered regression regular regularly
-rehearse reindex reinstall reinstalled reinstalls reject rejected rejected-version rejecting rejection rejectionlisterror
-rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined release release-applications release-boot release-ceph
-release-host release-interfaces release-packages release-sources release-space release-sysctl release-unfinished
-release-upgrade.service release-version release.gpg released releases reliably reload reloaded reloading relocate rely remain
-remain-after-exit remaining remains remark remember remember-guest reminder reminders remote remount removable removal removals
-remove remove-job remove_job removed removed-packages removes removing remv rename renamed renamed-interface renames renew renewal
-renewed renewing renews reordered repair repair_dpkg repairable repaired repairing repairs repeat repeat-maintenance-request
-repeated repeating repeats replace replaced replaced-programs replaces replacing replica replica-migration replicas replicate
-replicated replication replication.cfg replies repo_uri repoid repoquery report report-exit-code report-failure reported
-reportformat reporting reports repositories repository req reqopt request request-again request-ha-move request-ha-state
-request.env request_start request_start_balance request_stop requested requesting requests require require-osd-release
-require_osd_release required requiredby requirements requires rescan resembles resend reserve reset reset-failed resets resilver
-resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource resource-affinity resources
-resources.cfg respected respond responding responds response rest restart restart-ceph restart-elsewhere restart-migration
-restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld restart_for_fixes restartcount restarted
-restarting restartingunits restarts restartsec restoration restore restored restores restoring restrict restricted result
-result.stderr result.stdout results resume resumed retention retried retries retrieve retry retry-after retry-connrefused
-retry_minutes retrying return return.deadline return.failed return_guests returned returned-late returning returns reuid reused
-reverse revert review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl rlength rlno rlse rlsf rm
-rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed rollbacks rolled
-rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates rotating_light route
-routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby rule ruled rules
-rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running running-kernel
-running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror runtimemaxsec
-runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed sat saturday
-save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan schedule
-schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped scrapes
-script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret secret-store secrets section secure
-security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux send
-sendmessage sends sent separate separately series serve served server serverauth servers serves servfail service service-files
-service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial setenv setopt
-setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum shamir share
-shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user showformat showhold
-showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down sick sid side sig
-sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent similar simulate
-simulated since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work skippedmachines
-skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed smartctl smb
-smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete snapshot-of-locked-guest
-snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount software-defined solved some somebody
-someone something soon sooner sort sortbitwise sorted source source_monotonic_timestamp sourcelist sourceparts sources
-sources-switched space spaces spare spares sparesstopped spbstest special specify spent spice split split-brain
-splitcommandlineatspaces sport spvetest sqlite sqlite3 squid src srcpkgcache srv srvrestart srvstop ss ssh ssh-copy-id ssh-ed25519
-ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sst sta stable stage stages
-stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here start-job
-start-operation start-osds start-update started starting starts starttls startup stat state state.startedat state.status states
-static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout steady step
-step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop stop-daemons
-stop-guests stop-nodes stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
+print-uris print_new_entries print_pins printed printf prints priorities priority priv private privileged privileges probably
+probe probed probes problem problems problems.html proc procedure proceed process processes processess processing
+processstoppederror produced program program.js programs programss progress prometheus promises prompt property prose protect
+protect-off protect.failed protected protection protects proto prove proven provide provides provisioned provisioner
+provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager
+proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel
+proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog
+proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket
+proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer
+proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers
+proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps
+psql pub public publickey published pubout purge purged_snapdirs purging purpose push put put-back puts pve pve-cluster
+pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager
+pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2
+pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
+pveversion pwd pxarexclude py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
+qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
+qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet
+quincy quit quorate quorum quorum_votes quot quotes qv qx r rabbitmq rabbitmq-server radio radosgw rahz raid raid-complete raise
+ran rand random raspbian raw rb rbd rc-service rc-status rc.starting rdb re-enable re-enabled reach reachable reached reaches
+reactivated read read-only read-rejections read_start readable readbootkernelconfiguration reader reading readlink readonlycommand
+reads ready real really reason reasons rebalance rebalancing reboot reboot-due reboot-given-up reboot-method reboot-only
+reboot-request reboot-required reboot.announced reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe reboot_by rebooted
+rebooting rebootonly reboots rebuild rebuilds rebuilt receive receive_guests received receiver receivers receivers.json receives
+recent recent_crash recent_mgr_module_crash recently recipe recipes recommended record recorded recording records recover
+recovered recovering recovery recovery_deletes recreate recreated recreating recur recursive red reduce redundancy reef references
+refreservation refresh refresh-cluster refresh-machines refresh.failed refreshed refreshing refuse refused refusedcommanderror
+refuses regid registered regression regular regularly rehearse reindex reinstall reinstalled reinstalls reject rejected
+rejected-version rejecting rejection rejectionlisterror rejections rejects rejoin rejoin.deadline rejoin.kernel-error rejoined
+release release-applications release-boot release-ceph release-host release-interfaces release-packages release-sources
+release-space release-sysctl release-unfinished release-upgrade.service release-version release.gpg released releases reliably
+reload reloaded reloading relocate rely remain remain-after-exit remaining remains remark remember remember-guest reminder
+reminders remote remount removable removal removals remove remove-job remove_job removed removed-packages removes removing remv
+rename renamed renamed-interface renames renew renewal renewed renewing renews reordered repair repair_dpkg repairable repaired
+repairing repairs repeat repeat-maintenance-request repeated repeating repeats replace replaced replaced-programs replaces
+replacing replica replica-migration replicas replicate replicated replication replication.cfg replies repo_uri repoid repoquery
+report report-exit-code report-failure reported reportformat reporting reports repositories repository req reqopt request
+request-again request-ha-move request-ha-state request.env request_start request_start_balance request_stop requested requesting
+requests require require-osd-release require_osd_release required requiredby requirements requires rescan resembles resend reserve
+reset reset-failed resets resilver resilvered resilvering resolution resolve resolved resolvenextbootkernel resolves resource
+resource-affinity resources resources.cfg respected respond responding responds response rest restart restart-ceph
+restart-elsewhere restart-migration restart-needed restart-osds restart-over-ssh restart-risk restart.due restart.withheld
+restart_for_fixes restartcount restarted restarting restartingunits restarts restartsec restoration restore restored restores
+restoring restrict restricted result result.stderr result.stdout results resume resumed retention retried retries retrieve retry
+retry-after retry-connrefused retry_minutes retrying return return.deadline return.failed return_guests returned returned-late
+returning returns reuid reused reverse revert review revision revoked rf rfc2253 rhs rhse right ring ring0_addr ripemd-160 risk rl
+rlength rlno rlse rlsf rm rmdir rng0 rocky role roles roll roll-back roll-back-and-start rollback rollback-guest rollback.failed
+rollbacks rolled rolled-back rolling rolling-back rom romfile room root root-space rootdir rootfs rotate rotated rotates
+rotating_light route routed router routes routine row row-only row.uuid rows rpm rsa rsa-sha2-256 rsa-sha2-512 rsh rstart ruby
+rule ruled rules rules.cfg run run-index.json run.abandoned run.began run.deadline run.finished run.paused run.resumed running
+running-kernel running-machine running.known running.value runningkernel runningkernelquery runqueries runs runstartrefusederror
+runtimemaxsec runuser rw rz s safe safely saferemove safety said sake samba samba-ad-dc samba-ad-provision same same-run sandboxed
+sat saturday save save-log save-state save_env saved saved-state saved_entry savedentry saves saving saw say says sbin scan
+schedule schedule-now schedule-queue.json scheduled scheduled-job scheduler schedules schemas scope scrape scrape_configs scraped
+scrapes script scripts scrub scsi sdn seal seal_type sealed search searched second seconds secret secret-store secrets section
+secure security security-fix security-fixes security-updates sed see seems seen sees select selected selects self-signed selinux
+send sendmessage sends sent separate separately series serve served server serverauth servers serves servfail service
+service-files service-type service.d service.killed services serving session sessions set set-cookie set-oneshot set-up set_serial
+setenv setopt setpriv sets setsid setting settings settled setup setuptools several severity sf sh sha-1 sha-224 sha256 sha256sum
+shamir share shared shares shell shellerror shift shipped short shortens shortly should show show-error show-keys show-user
+showformat showhold showmanual shown shows shrink shut shut-down shut-guests shutdown shutdown.target shuts shutting shutting-down
+sick sid side sig sigkill sign signal signature signatures signed signed-by signing signs sigterm silence silenced silences silent
+similar simulate simulated since sincems single site site-packages site-wide sites six size sizes skip skipped skipped-work
+skippedmachines skipping skips slapd slaves sleep sloppy slow slowest slowly small smaller_pgp_num smallest smallstep smart-passed
+smartctl smb smbd.service smbstatus smtp smtps snap snapname snapshot snapshot-as-volume-chain snapshot-delete
+snapshot-of-locked-guest snapshot.json snapshots snippets so soaked socket sockets soft soft-reboot softrebootscount
+software-defined solved some somebody someone something soon sooner sort sortbitwise sorted source source_monotonic_timestamp
+sourcelist sourceparts sources sources-switched space spaces spare spares sparesstopped spbstest special specify spent spice split
+split-brain splitcommandlineatspaces sport spvetest sqlite sqlite3 squid src srcpkgcache srv srvrestart srvstop ss ssh ssh-copy-id
+ssh-ed25519 ssh-keygen ssh-keyscan ssh-rsa ssh2 ssh_keys ssh_port ssh_user sshconnecterror sshd sshfs ssl-reqd sst sta stable
+stage stages stale stall stalled standalone standby standby-replay start start+1 start-and-remove start-guests start-here
+start-job start-operation start-osds start-update started starting starts starttls startup stat state state.startedat state.status
+states static static_configs stats status status-abbrev status-fd status-status stay stayed stays stdbuf stderr stdin stdout
+steady step step-ca step.abandoned step.acting step.done step.retried step.started steps steps.planned still still-up stop
+stop-daemons stop-guests stop-nodes stop-or-pause stop-osds stopped stopped-for-rollback stopped-for-server stopping stops storage
 storage-redundancy storage-server storage-servers storage.cfg storage_servers storages store stored stores stranded strange stream
 streams strict string strongswan strongswan-charon structure stuck sub subj subject subjectaltname subjectkeyidentifier subnet
 subscription substate substr subsysnqn subsystem subvol succeed succeeded success successful successfully such sudo sudoers
@@ -401,69 +401,70 @@ about acceptable accepted acceptedIds action active activeServices activeState a
 addresses addressesOfName advice affectsWholeRun affinity after afterMs afterNodes afterOneMore afterSha256 age agent aheadMs
 alertmanager aliases all allowed allowedDevices allowsDrain alone also answered answers appliedCalendars approval approvalsMs
 approved apt aptHolds archiveBytes areNodesScheduled area arguments askedAtMs assumed at atMs atStart atUptimeMs attempts
-authorization automatic available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery back backup backupJobs
-backupListings backups badKernel balancer balloonBytes base baseRepositories baseline before beforeNodes beforeSha256 beganAtMs
-beganMs beginsAtMs begun betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings bootId bootOnce bootShares
-bootSpace booted bootedAtS boots boundBytes boundFrom branch bridges brief broken brokenMachines brokenRepositories builds by
-byHand bytes cacheBytes cachedBytes calendars call called can canaries canary candidate cannotMove capacity cause causeDetails
-causeIds causes ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot changelog changes chatId check
-checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised cloneOf clones cluster
-clusterHolds clusterName code codename codenames command comment commitsTurn companions completedMachines component components
-condition config configKey configured configuredLinks configuredName content contentType continuesAtMs controller copied_disks_gib
-copy copying corosyncConfig corosyncLinks corruptBackups count counter counts countsFromMs coverage cpuModel cpuType createdAtMs
-createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data dataAsOfMs dataServer dataset dates day days
-deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants describeRemedy description
-destination detail device devices differences digest diskUuids disks dismissal displacedGuests disruption disrupts dkms dkmsName
-done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during earlierHaErrors earlierVolumes effect
-end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs errors event everyS evidence exactly
-except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable exhausted exitCode expected expectedKernel
-expectedVotes expires explanation exporter exposure exposureMs exposures externalFailure facts failback failed failedElsewhere
-failedGuests failedOn failedReplicationJobs failedUnits failure fallback fallbacks fastRestarts fault faults faultyPool fetchBytes
-file fileSystem fileSystems files finalUptimeMs findStartAfter finding findings fingerprint finishedUnits firewall firstEntryMs
-firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder followsOfflineNode followsUp followsUpdates followsUpgrade
-forbiddenTargets formerNames freeBytes freedBytes freeze from fromMinute fromMs fstab gaps gate gateway gid givenUp gone
-groupFlags grub guest guestListError guestRiskFacts guestRollback guestUid guests guestsDown guestsInterrupted ha haLocations
-haMaintenance hadEmptyPlan hadNothingToDo handedOver handover hasAdvisories hasApprovedWork hasCephServerPackages hasEnded
-hasExitedCleanly hasExternalSnapshots hasFailedToInstall hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages
-hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork hasOtherCause hasOutdatedCeph hasOwnEntrypoint hasPendingVolumes
-hasRebooted hasSkippedUpdates hasUid hasUpdateCommand headers headline health healthyMembers held heldImages heldPackages heldUpBy
-history hold holds holdsKernel holdsRoot home hook hooks hop host hostKey hostKeys how hugepages id ignoreWindows inQuorum
-inUseAtMs includesKernel incomplete index indirect indispensableHosts inherited injection installFailure installed installedAtS
-installedOn installedVersion installs insteadOf interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway
-isBadTime isBookmark isCertain isChoice isCommandOnly isComplete isConfiguration isContainer isCorrupt isCounted isCutShort
-isDamaged isDebianPackageInstalled isDeclined isDeferred isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage
-isEmphasized isEmptyGroup isEqual isErasureCoded isEverything isExecutable isExpected isFailing isFinal isFolder isHealing isHeld
-isIn isInConfig isInstalled isInstalledByHand isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost
-isManual isMention isMigratedLive isMoved isNamed isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing
-isOutOfSupport isOutage isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged
-isProtected isQemuRolledBack isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated
-isRequestQueued isRequested isReserved isResolved isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine
-isSavePartial isSaved isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot
-isStopped isSudoRefusal isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone
-isUnknown isUnresponsive isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal
-jumpMs keepDays keeping keepsPin keepsRunning keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots
-kernel kernelBefore kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind
-known label labels lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs
-lastKnownCounts lastKnownRelease lastListRefresh lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs
-lastSyncS lateRestart lead leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit
-limits lines link linkMbit links listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login
-longestBootMs lookedAtMs lostDrain lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested
-managed managers manualNode manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers
-matches maxProtectedBackups maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop
-mdArrays means members membership memory memoryBytes messageAtMs metadataBytes metadataPercent method microcode migrationNetwork
-minSize minuteOfDay missedShares missesWindow missing missingBytes missingDisks missingFiles missingFix missingFixSource
-missingImages missingInLayout missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes
-moves ms mustStayReachable mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart
-needed neededDevices neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest
-news nextConfig nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes
-nofailShares nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered
-offers offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts
-onlyWaits open openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs os osdStates osds
-osdsByHost osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding
-overrides ownNode owner package packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes
-password patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers
-pending pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan
-planned plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition
+authorization automatic available availableBytes awaited awaitingRestart awaitsNextRestart awaitsRecovery awaitsRestart back
+backup backupJobs backupListings backups badKernel balancer balloonBytes base baseRepositories baseline before beforeNodes
+beforeSha256 beganAtMs beganMs beginsAtMs begun betweenBootsMs binaries blockDevices blockers blockingAlerts boot bootFindings
+bootId bootOnce bootShares bootSpace booted bootedAtS boots boundBytes boundFrom branch bridges brief broken brokenMachines
+brokenRepositories builds by byHand bytes cacheBytes cachedBytes calendars call called can canaries canary candidate cannotMove
+capacity cause causeDetails causeIds causes ceph cephDaemons cephFs certainty certificate change changed changedSinceBoot
+changelog changes chatId check checkedAtMs checks chosen class cleanDays click clock clockChanges clockOffsetMs clockSynchronised
+cloneOf clones cluster clusterHolds clusterName code codename codenames command comment commitsTurn companions completedMachines
+component components condition config configKey configured configuredLinks configuredName content contentType continuesAtMs
+controller copied_disks_gib copy copying corosyncConfig corosyncLinks corruptBackups count counter counts countsFromMs coverage
+cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons damage damagedNodes data dataAsOfMs dataServer
+dataset dates day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants
+describeRemedy description destination detail device devices differences digest diskUuids disks dismissal displacedGuests
+disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during
+earlierHaErrors earlierVolumes effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs
+errors event everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable
+exhausted exitCode expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures
+externalFailure facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback
+fallbacks fastRestarts fault faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs findStartAfter finding
+findings fingerprint finishedUnits firewall firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder
+followsOfflineNode followsUp followsUpdates followsUpgrade forbiddenTargets formerNames freeBytes freedBytes freeze from
+fromMinute fromMs fstab gaps gate gateway gid givenUp gone groupFlags grub guest guestListError guestRiskFacts guestRollback
+guestUid guests guestsDown guestsInterrupted ha haLocations haMaintenance hadEmptyPlan hadNothingToDo handedOver handover
+hasAdvisories hasApprovedWork hasCephServerPackages hasEnded hasExitedCleanly hasExternalSnapshots hasFailedToInstall
+hasFailedToOpen hasFreshLists hasHooks hasIntervals hasKexec hasMessages hasMissedStart hasMoreCves hasNewerUpdates hasNodeWork
+hasOtherCause hasOutdatedCeph hasOwnEntrypoint hasPendingVolumes hasRebooted hasSkippedUpdates hasUid hasUpdateCommand hasWayBack
+headers headline health healthyMembers held heldImages heldPackages heldUpBy history hold holds holdsKernel holdsRoot home hook
+hooks hop host hostKey hostKeys how hugepages id ignoreWindows inQuorum inUseAtMs includesKernel incomplete index indirect
+indispensableHosts inherited injection installFailure installed installedAtS installedOn installedVersion installs insteadOf
+interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isChoice isCommandOnly
+isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred
+isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
+isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel
+isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost isManual isMention isMigratedLive isMoved isNamed
+isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot
+isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged isProtected isQemuRolledBack isRecovering
+isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved
+isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine isSavePartial isSaved isShutdownScheduled isShuttingDown
+isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot isStopped isSudoRefusal isSystemdRunning isTargetSuspect
+isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown isUnresponsive isUnverified isUnwatched isUp
+isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepDays keeping keepsPin keepsRunning
+keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes kernelDecisions
+kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels lackedSnapshotSpace lacks
+lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
+lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadDays
+leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links listed
+listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS
+lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers matches maxProtectedBackups
+maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members
+membership memory memoryBytes messageAtMs metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay
+missedShares missesWindow missing missingBytes missingDisks missingFiles missingFix missingFixSource missingImages missingInLayout
+missingSinceMs mode model module modules monitors more mountPoint mountPoints mounts movedBytes moves ms mustStayReachable
+mutedChecks name nameServers named namedGuests names namesCves naturallySorted nearlyFull needRestart needed neededDevices
+neededDisks needs needsPreparation needsReason needsRestart needsUnlock networkNodes newNetwork newer newest news nextConfig
+nextFirewall nextRunAtMs nextStartMs nextWindow noContactReason node nodeId nodeJs nodeLimits nodePlans nodes nofailShares
+nooutHosts notBeforeMs notEnrolled notInjected notStarted notStartedAgain note notes nowMs number obstacle of offered offers
+offlineServices oldCode oldQemu on onBehalfOf onBoot onNewerRelease online only onlyHa onlyNeedsRestart onlyStarts onlyWaits open
+openAreas openShutdownVmids openShutdowns opensIn opensInMinutes optional origin originalDateMs os osdStates osds osdsByHost
+osdsUp otherSettings ourUnits out outOfSupport outcome outcomes outdatedInMemory outdatedServices output outstanding overrides
+ownNode owner package packageManager packages paragraph parent partitions parts passedKernel passedRunPausedAtMs passes password
+patched patchedAtMs patchedMeanwhile path pathMounts patterns pause paused pausedAtMs pausedRuns pauses peerBoots peers pending
+pendingPackages permissions phase phased pid pinned pinnedAtMs pinnedBy pinnedIn pins place placed placedByHa plain plan planned
+plannedGuest plannedTurns plannedWork plugin policy pool pools port ports possibleFixes postponed precheck precondition
 preconditions present preventsSuccess priorities priority probes problem problems process processors product program
 protectedGuests provenBootId proxies proxlb proxpatch pulledInBy purpose pveVersion qdevice qdeviceNodes queuedSinceMs quickBoots
 quorate quorum ranMs ranUpdateCommand rank ranks readAtMs readError reading reason reasons reboot rebootCalledOff rebootDue
@@ -472,9 +473,9 @@ reclaimable recordedChanges redact redundancy redundantVolumes refreshError refr
 reinstalls rejectedBefore rejectedVersions rejections rejects release remainingDays remedy remembered removal removals removed
 replaced replaces replacesRejected replica_age_minutes replicas replicated reportUrl repositories repository request requested
 requiresApproval reservations reservedBy resolvedName restartAdvice restartCauses restartDue restartLeft restartReasons
-restartRisks restarted restartingUnits restarts restore restores restoresNode result resumedByTimer resumedPauses resumesAtMs
-returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row rows ruleId
-rules run runAtMs runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached
+restartRisks restarted restartingUnits restarts restartsForFixes restore restores restoresNode result resumedByTimer resumedPauses
+resumesAtMs returnedInRun riskFacts role rollback rollbackMode rollbackPin rollbackTo rollbacks roomBytes root roughlyS routes row
+rows ruleId rules run runAtMs runOutcome running runningKernel runningMachine runningMachines runningSinceMs runs runsDetached
 runsPreviousKernel safe sampled save savedUntilMs scenarioText schedule schedules scope script sdn security securitySinceMs
 securityUpdates seenAtS selections selector selectors sentTo seq series served server serverLocations serverTasks servers
 servesNfs servesSmb service services set settings settled severity sha256 share shareServers shared shares shortestBootMs
@@ -483,14 +484,14 @@ sizeBytes sizeUnknownBecause skipReason skipped skippedByConfig skippedMachines 
 smtp snapshot snapshotAtMs snapshotName snapshotPath snapshots soak source sourceVersion spare sparesStopped spec stage stages
 stale staleAtMs staleProcesses stamp standbys start startDelayS startOrder startUptimeMs startedAtMs startedAtS startsAt startsRun
 state status statuses stays staysOn step steps stopped stoppedVmid stoppedVmids stopping storage storageServers storages stranded
-stream streamBuilds strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn suspects
-switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges text thinPools threshold
-thresholdPercent through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart title tls to toCheck
-toMinute token tookMs tool topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy trusted trusts turn
-turnEnd turns type typeCount uid unattended uncheckedReason unclassified unclassifiedAfter undated undoes undone unexplained
-unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups unknownMachines
-unknownOptions unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests unplaced
-unreachableNodes unreached unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrecoveredGuests
+stream streamBuilds strict stuck stuckGuests subState subject subjects subscribed suite summary supportEnd supportEndsOn
+suspectRestarts suspects switchedOff system systems tag tags takenAtMs takesBack target targets tasks template temporaryChanges
+text thinPools threshold thresholdPercent through timeCount timeoutMs timer times timesAfterMs timesBeforeMs timesMs timesStart
+title tls to toCheck toMinute token tookMs tool topic totalBytes totalVotes totals tracked transaction trial trigger triggeredBy
+trusted trusts turn turnEnd turns type typeCount uid unattended uncheckedReason unclassified unclassifiedAfter undated undoes
+undone unexplained unfinished unhealthy unhealthyNodes unidentified unit unitFileState units unknown unknownBecause unknownGroups
+unknownMachines unknownOptions unknownStorageTypes unlockedDatasets unlockedItems unnamedUpdates unpatched unpatchedGuests
+unplaced unreachableNodes unreached unread unreadChangelogs unreadPackages unreadableSinceMs unreadyDrivers unrecoveredGuests
 unrelatedDamage unresponsive unsettledPgs untilMs untraced unusable unused unusedFixes upForS upMs upToDate update updateCommand
 updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS uri url usage use used usedBytes
 usedReservationBytes usedShares user usuallyS uuid v value verdicts version versionId versions vmProcesses vmid vmidChanges vmids

@@ -39,9 +39,12 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
   return {
     headline: `${getShortName(machine)} ${condition}${isUnwatched === true ? ' (no longer watched)' : ''}`,
     condition,
-    details: [...causes, describeMissingFix(problem, nowMs), describeConsequence(problem, nowMs)].flatMap((text) =>
-      text ? toSentence(text) : [],
-    ),
+    details: [
+      ...causes,
+      facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
+      describeMissingFix(problem, nowMs),
+      describeConsequence(problem, nowMs),
+    ].flatMap((text) => (text ? toSentence(text) : [])),
     advice: toInstructions(isSkippedReboot ? [...advice, ...adviseSkippedReboot(problem)] : advice),
     urgency: isUnwatched === true ? 'none' : urgency,
   };
@@ -232,11 +235,12 @@ function addRetryAdvice(advice: readonly AdviceStep[], problem: MachineProblem):
 }
 
 function isWayBackBest(problem: MachineProblem): boolean {
-  return (isDown(problem) || hasNoRepair(problem)) && mayGoingBackHelp(problem);
+  return (isDown(problem) || hasNoRepair(problem) || problem.facts?.unusedUpdate !== undefined) && mayGoingBackHelp(problem);
 }
 
 /** Going back helps only against the update's own damage, and only if it has not just been tried. */
-function mayGoingBackHelp({ faultyPool, facts: { rollback, setback, isUpdateCleared } = {} }: MachineProblem): boolean {
+function mayGoingBackHelp({ faultyPool, facts: { rollback, setback, isUpdateCleared, unusedUpdate } = {} }: MachineProblem): boolean {
+  if (unusedUpdate?.hasCopy === true) return true;
   return [faultyPool, rollback, setback, isUpdateCleared].every((obstacle) => obstacle === undefined);
 }
 

@@ -141,7 +141,7 @@ async function inspectAndPlan(
   return { inspected, plan: await planAll(inspected) };
 }
 
-/** Returns why the machine is already due for a restart, without the security fixes that `restart_for_fixes` lets wait. */
+/** Returns why the machine is already due for a restart, unless that is meant to wait. */
 function listReasonsToRestart({ restart, observed }: PatchableMachineInspection): readonly string[] {
   return observed?.awaitsNextRestart === true ? [] : valueOrDefault(restart, []);
 }
@@ -348,7 +348,7 @@ async function planStage(
     if (plan === undefined)
       return addSkippedRestart(
         getNoUpgradeSkipReason(input.pending, getSharedSettingKey(runtime.config, 'upgrade'), runtime.config.spec?.schedule),
-        describeSkippedRestart(machine, inspection.restart, inspection.observed?.awaitsNextRestart),
+        describeSkippedRestart(machine, inspection.restart, inspection.observed?.awaitsNextRestart, input.restartsForFixes),
       );
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(

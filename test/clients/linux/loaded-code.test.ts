@@ -33,14 +33,11 @@ test('reads any file name, however far the ticks are shifted', () => {
   );
 });
 
-test('lists a replaced executable, and a script only if it is younger than its service', () => {
+test('lists a script only if it is younger than its service', () => {
   assertProperty(
     fc.property(fc.stringMatching(/^[\w /-]{1,40}$/), (name) => {
-      const lines = [`a.service 0 replaced /${name} (deleted)`, `b@1.service 0 1799999100.5 /${name}`, `c.service 0 1799999099.5 /${name}`];
-      assert.deepEqual(parsed(changedServiceFilesQuery, header + lines.join('\n')), [
-        { unit: 'a.service', path: `/${name}` },
-        { unit: 'b@1.service', path: `/${name}` },
-      ]);
+      const lines = [`0 1799999100.5 /new/${name}.js`, `0 1799999099.5 /old/${name}.js`];
+      assert.deepEqual(parsed(changedServiceFilesQuery, header + lines.join('\n')), [`/new/${name}.js`]);
     }),
   );
 });

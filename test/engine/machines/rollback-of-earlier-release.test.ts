@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseScenario } from '../../../sim/scenario/scenario.ts';
-import { playScenario } from '../../compatibility/journal-fixtures.ts';
+import { playScenario, restoreOldSimulation } from '../../compatibility/journal-fixtures.ts';
 
 const run = '20260301-0400-0a84';
 const read = (name: string): string => readFileSync(new URL(`rollback-journals/${name}`, import.meta.url), 'utf8');
@@ -23,7 +23,7 @@ for (const release of ['0.2.0', '0.3.0', '0.4.0'])
     test(`finishes a run of ${release} that was killed in the step "${step}" of a rollback`, async () => {
       // The old releases sent their command at once, whereas the current code checks the saved state first.
       const yaml = read(`killed-in-${step}.yaml`).replace('guests/ct 120 (apps)/roll-back started', 'rollback of guest 120 begins');
-      const scenario = parseScenario(yaml, step);
+      const scenario = parseScenario(restoreOldSimulation(yaml), step);
       const { rehearsal } = await playScenario(scenario, { life: 2, run, text: read(`killed-in-${step}.${release}.jsonl`) });
       // The current code logged its own events before the old journal replaced them.
       assert.deepEqual(

@@ -7,7 +7,7 @@ guests:
     name: app
     on: pve2
     inside:
-      pending: [{ name: containerd.io, from: 2.1.5-1, to: 2.2.0-1 }, { name: libc6, from: 2.41-11, to: 2.41-12 }]
+      pending: [{ name: containerd.io, from: 2.1.5-1, to: 2.2.0-1, stops-containers: true }, { name: libc6, from: 2.41-11, to: 2.41-12 }]
       containers: [app]
 config: { guests: { patch: { 120: app } } }
 expect: { run: finished }

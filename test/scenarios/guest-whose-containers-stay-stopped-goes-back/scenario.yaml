@@ -1,4 +1,4 @@
-intent: A new containerd that leaves the containers of Docker stopped must be noticed, and be undone before the next guest gets it
+intent: A new containerd that cannot start Docker's containers must be noticed in the same run, and be undone before the next guest gets it
 world: three-nodes
 due: []
 guests:
@@ -6,7 +6,7 @@ guests:
     kind: lxc
     name: apps
     on: pve2
-    inside: { pending: [{ name: containerd.io, from: 2.1.5-1, to: 2.2.0-1 }], containers: [immich, paperless] }
+    inside: { pending: [{ name: containerd.io, from: 2.1.5-1, to: 2.2.0-1 }], containers: [immich, paperless], loses-services: [immich, paperless] }
   121:
     kind: lxc
     name: more

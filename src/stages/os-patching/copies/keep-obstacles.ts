@@ -16,13 +16,22 @@ export async function planSnapshotKeeping(
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<SnapshotKeeping | undefined> {
   if (config.keep_snapshot_days === 0) return undefined;
-  if (wouldSnapshotPinGuest(guest, cluster)) return { days: 0, why: 'it would keep the guest from moving' };
+  const why = await findKeepObstacle(guest, cluster, { ports, config });
+  return why === undefined ? { days: config.keep_snapshot_days } : { days: 0, why };
+}
+
+export async function findKeepObstacle(
+  guest: GuestFacts,
+  cluster: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<string | undefined> {
+  if (wouldSnapshotPinGuest(guest, cluster)) return 'it would keep the guest from moving';
   for (const one of listGuestStorages(guest, cluster, ports.shell)) {
     if (one.row === undefined || !hasCheapSnapshots(one.row) || (await mayHaveThickZvols(guest, one)))
-      return { days: 0, why: `that is costly on storage ${one.storage}` };
-    if (await isStorageRunningShort(one, config)) return { days: 0, why: `storage ${one.storage} is running short` };
+      return `that is costly on storage ${one.storage}`;
+    if (await isStorageRunningShort(one, config)) return `storage ${one.storage} is running short`;
   }
-  return { days: config.keep_snapshot_days };
+  return undefined;
 }
 
 export async function isStorageRunningShort(storage: GuestStorage, { limits }: Runtime['config']): Promise<boolean> {

@@ -1,7 +1,7 @@
 /** Asks at the end of a turn whether its snapshot stays, and gives that of a verified update its date. */
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepProbeResult } from '../../../engine/context/step-handler.ts';
-import { hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
+import { findStage, hasMachineUndoStarted } from '../../../engine/machines/turn-outcome.ts';
 import { hasChangedSoftware } from '../../../engine/records/run-copies.ts';
 import { findDoubt, hasUpdateCommandFailed } from '../../../engine/turns/remaining-work.ts';
 import { findMachinePlan } from '../../../engine/turns/turn-updates.ts';
@@ -13,6 +13,8 @@ import { formatZonedDateTime } from '../../../model/time/time-zone.ts';
 import { findGuest } from '../storage/read-pools.ts';
 import { CopyTracker } from './copy-tracker.ts';
 import { deleteTimedCopies } from './expire-copies.ts';
+import { isRestartLeft } from '../../../engine/machines/late-restart.ts';
+import { findKeepObstacle } from './keep-obstacles.ts';
 
 export interface StayingSnapshot {
   readonly tracker: CopyTracker;
@@ -20,19 +22,30 @@ export interface StayingSnapshot {
 }
 
 /** A turn that has changed nothing, or has been undone, has nothing to take back. */
-function getTurnEnd(step: MachineStep, context: RunContext): TurnEnd {
+async function readTurnEnd(step: MachineStep, context: RunContext): Promise<TurnEnd> {
   const [state, isUndone] = [context.state(), hasMachineUndoStarted(step.node, context)];
   if (findDoubt(step.node, state) !== undefined) return { kind: 'doubtful' };
   if (hasUpdateCommandFailed(step, state) && !isUndone) return { kind: 'command-failed' };
-  const days = findSnapshotKeeping(findMachinePlan(step.node, state) ?? { steps: [] })?.days ?? 0;
-  return { kind: 'passed', keepDays: isUndone || !hasChangedSoftware(step.node, state) ? 0 : days };
+  const [turn, stage] = [findMachinePlan(step.node, state), findStage(step, context)];
+  if (turn === undefined || stage === undefined || isUndone || !hasChangedSoftware(step.node, state))
+    return { kind: 'passed', keepDays: 0 };
+  const keeping = findSnapshotKeeping(turn);
+  const awaitsRestart =
+    keeping?.days !== 0 && (await isRestartLeft(turn, stage, context)) && (keeping !== undefined || (await hasRoom(step, context)));
+  return { kind: 'passed', keepDays: keeping?.days ?? 0, awaitsRestart };
+}
+
+/** A plan has looked for room only if the configuration keeps snapshots. */
+async function hasRoom({ guest: ref }: MachineStep, context: RunContext): Promise<boolean> {
+  const guest = findGuest(context.getClusterState(), ref?.vmid);
+  return guest !== undefined && (await findKeepObstacle(guest, context.getClusterState(), context.runtime)) === undefined;
 }
 
 /** Returns `undefined` if the turn's snapshot goes, or has never been completed. */
 export async function findStayingSnapshot(step: MachineStep, context: RunContext): Promise<StayingSnapshot | undefined> {
   const tracker = await CopyTracker.open(step.node, context);
   const verdict = tracker
-    .decide({ turnEnd: getTurnEnd(step, context) })
+    .decide({ turnEnd: await readTurnEnd(step, context) })
     .find(({ copy }) => copy.run === context.state().run && copy.backup === undefined && !isSavedState(copy));
   return verdict?.stays === true ? { tracker, verdict } : undefined;
 }
@@ -50,7 +63,10 @@ export function probeStayingSnapshot({ tracker, verdict: { copy, reason, untilMs
   if (untilMs !== undefined)
     return copy.retention === undefined
       ? { yes: false, evidence: 'the snapshot has not been given its date yet', again: true }
-      : { yes: true, detail: `kept until ${formatZonedDateTime(untilMs)}, so that the update can be taken back` };
+      : {
+          yes: true,
+          detail: `kept until ${reason === 'restart' ? 'its restart' : formatZonedDateTime(untilMs)}, so that the update can be taken back`,
+        };
   const replaced = tracker.listSurplus().at(-1);
   const why = reason === 'failure' ? 'the update command failed' : 'the guest may not work';
   return { yes: true, detail: `${replaced === undefined ? 'kept' : `replaces ${describeCopy(replaced)}`}, because ${why}` };

@@ -44,9 +44,9 @@ import { selectSecurityUpdates, type PackageSet } from '../../../model/packages/
 import { findUnexpectedPackageRemovals } from '../../../model/packages/allowed-removals.ts';
 import type { FileSystemFacts, HoldFileContents } from '../../../model/cluster/node.ts';
 import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
-import { isRestartOnlyForFixes, listRestartReasons } from '../../../model/restart-facts/restart-need.ts';
+import { isRestartDeferred, listOldCodeReasons } from '../../../model/restart-facts/restart-need.ts';
 import { restartsGuestsForFixes } from '../../../config/fix-restarts.ts';
-import { readUnusedSecurityFixes, trackPendingUpdates } from '../../../engine/cves/unused-fixes.ts';
+import { trackPendingUpdates } from '../../../engine/cves/unused-fixes.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { ShellError, type Host } from '../../../ports/shell.ts';
@@ -91,6 +91,10 @@ import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
 import { completeRestartRiskFacts, selectRestartRiskQueries } from '../../../clients/linux/restart-risks.ts';
 import { updateGuestAtRisk } from '../../../engine/state-files/guests-at-risk.ts';
 import { summarizeActiveHold } from '../../../model/holds-and-freezes/holds-and-freezes.ts';
+import { readOldCode } from '../restart-need/old-code.ts';
+import { findMachineRecord } from '../../../model/records/machine-record.ts';
+import { findCopyBeforeUnusedUpdate } from '../../../model/records/unused-updates.ts';
+import { isRebootOnlyConfig } from '../../../config/node-settings.ts';
 
 /** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
@@ -214,14 +218,19 @@ async function inspectReachableMachine(
     return skipMachine(stripHostPrefix(facts.why, host), remedy, system);
   }
   const { pending, available, kernels, rebootRequiredBy, changed } = facts.value;
-  const unusedFixes = await readUnusedSecurityFixes({ shell: ports.shell, host }, ports.store, {
+  const record = findMachineRecord(history.recordsAwaitingRestart ?? [], machine.title);
+  const oldCode = await readOldCode(input.hostShell, ports.store, driver, {
     ...trackPendingUpdates(available.changes),
-    readFacts: driver.readPackagesInUse,
+    updates: record?.versionsAwaitingRestart ?? [],
   });
   const loadedDrivers = await readLoadedDrivers(input.hostShell, [...changed, ...pending.changes.map(({ name }) => name)]);
   const systemReasons = listDueRestartReasons({ ...facts.value, loadedDrivers }, guest?.kind);
-  const restart = listRestartReasons(systemReasons, unusedFixes);
-  const awaitsNextRestart = isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config);
+  const restart = listOldCodeReasons(systemReasons, oldCode);
+  const awaitsNextRestart = isRestartDeferred(systemReasons, oldCode, {
+    restartsForFixes: restartsGuestsForFixes(config),
+    hasWayBack: isRebootOnlyConfig(config) || (record !== undefined && findCopyBeforeUnusedUpdate(record) !== undefined),
+  });
+  const unused = [oldCode.fixes, oldCode.updates].flatMap((names) => valueOrDefault(names, []));
   // All available updates are searched for signs of a distribution release upgrade, not only the selected updates. With `upgrade:
   // security`, the selection may include packages from the next release without including the package that carries the release number.
   const offered = [...pending.changes, ...available.changes, ...(available.withheld ?? [])];
@@ -245,7 +254,7 @@ async function inspectReachableMachine(
     tool: driver.name,
     pending,
     restart,
-    dueRestart: { rebootRequiredBy, changed, unusedFixes: restartsGuestsForFixes(config) ? valueOrDefault(unusedFixes, []) : [] },
+    dueRestart: { rebootRequiredBy, changed, unusedFixes: awaitsNextRestart ? [] : [...new Set(unused)] },
     observed,
     fuseMounts,
     riskFacts,

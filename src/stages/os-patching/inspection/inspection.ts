@@ -60,7 +60,7 @@ export type MachineInspection =
 export interface ObservedUpdates {
   readonly available: PackageSet;
   readonly restart: QueryResult<readonly string[]>;
-  /** True if only security fixes need the restart, and they are meant to wait for the next one. */
+  /** True if only old code needs the restart, and is meant to wait for the next one. */
   readonly awaitsNextRestart?: true;
 }
 

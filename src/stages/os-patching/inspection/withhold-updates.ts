@@ -70,6 +70,8 @@ import { nvidiaVersionQuery } from '../../../clients/linux/kernel/dkms.ts';
 
 /** What earlier runs and refreshes have learned. It is read once for all machines. */
 export interface PatchHistory {
+  /** The machines with updates that have never run. The inventory needs these too, although it leaves out `records`. */
+  readonly recordsAwaitingRestart?: readonly MachineRecord[];
   readonly records: readonly MachineRecord[];
   readonly rejections: readonly Rejection[];
   readonly versionsAtFailureLimit: ReadonlyMap<string, readonly string[]>;
@@ -94,6 +96,7 @@ export async function readPatchHistory(ports: Pick<Ports, 'shell' | 'store'>, cl
   });
   return {
     records,
+    recordsAwaitingRestart: records.filter(({ versionsAwaitingRestart }) => versionsAwaitingRestart !== undefined),
     rejections,
     versionsAtFailureLimit: findVersionsAtFailureLimit(records, counted),
     suspicions: listSuspicions(records, counted),

@@ -7,7 +7,6 @@ import type { QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import type { InstalledVersion } from '../../../model/rejected-versions/rejected-installs.ts';
-import type { ServiceFile } from '../../../clients/linux/loaded-code.ts';
 import type { RunContext } from '../../../engine/context/run-context.ts';
 import type { StepHandler, MachineStepHandler } from '../../../engine/context/step-handler.ts';
 import type { PackageManagerName } from '../../../model/packages/package-manager.ts';
@@ -32,7 +31,7 @@ export interface PackageManagerProperties {
   readonly installedQuery: Query<readonly InstalledVersion[]>;
   /** It is missing if the package manager does not tell an upgrade's size beforehand. */
   readonly upgradeSize?: UpgradeSizeReader;
-  /** Replaces the default, which asks dpkg. It is only called for security updates. */
+  /** Replaces the default, which asks dpkg. */
   readonly readPackagesInUse?: (hostShell: HostShell) => Promise<PackagesInUseFacts | undefined>;
   /** It is missing if the package manager records no such state. */
   readonly hasHalfInstalledPackages?: (hostShell: HostShell) => Promise<boolean>;
@@ -67,8 +66,6 @@ export interface PackageRestartFacts {
   readonly kernels: QueryResult<readonly string[]>;
   /** The packages that have requested a reboot. */
   readonly rebootRequiredBy: QueryResult<readonly string[]>;
-  /** The files of running services that have changed on disk. */
-  readonly serviceFiles: readonly ServiceFile[];
 }
 
 export function withStepTraits<R extends StepCrashRecoveryData>(

@@ -20,7 +20,6 @@ export function createSolverDriver(system: SolverPackageManager): PackageManager
     readRestartFacts: async (hostShell) => ({
       ...(await system.readRestartFacts(hostShell)),
       rebootRequiredBy: knownValue([]),
-      serviceFiles: [],
     }),
   };
 }

@@ -7,7 +7,7 @@ import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { Config } from '../../../config/schema.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
-import { rebootAlwaysReason, formatManualRestartAdvice } from '../../../model/restart-facts/restart-need.ts';
+import { describeDeferral, rebootAlwaysReason, formatManualRestartAdvice } from '../../../model/restart-facts/restart-need.ts';
 import { formatBytes, pluralize } from '../../../model/text/format.ts';
 import { getGuestUid, type GuestFacts } from '../../../model/guests/guest.ts';
 import { stripArchitecture, isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -168,7 +168,11 @@ export function planMachinePatching(
   const commandOnly = settings.upgrade === 'command' ? { isCommandOnly: true as const } : undefined;
   const cleansUp =
     tool === 'apt' && commandOnly === undefined && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
-  const causes = due.length > 0 ? [] : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined);
+  const restartsForAnyUpdate = mayRestart && restartsForFixes && (snapshot || backup !== undefined);
+  const causes =
+    due.length > 0
+      ? []
+      : listRestartCauses({ pending, unreadChangelogs, rebootRequesters }, updateCommand !== undefined, restartsForAnyUpdate);
   const restartCauses = causes.filter(({ kind }) => restartsForFixes || (kind !== 'security-fix' && kind !== 'unread-changelog'));
   const fixes = causes.filter(({ kind }) => kind === 'security-fix');
   const lateReason = fixes.length === 0 ? undefined : describeRestartCauses(fixes);
@@ -294,6 +298,7 @@ export function describeSkippedRestart(
   machine: MachineToPatch,
   restart: QueryResult<readonly string[]>,
   awaitsNextRestart: true | undefined,
+  restartsForFixes: boolean,
 ): SkipReason | undefined {
   if (!restart.known) return { why: `cannot tell whether it needs a restart: ${restart.why}`, remedy: cmd`proxroll updates --refresh` };
   if (restart.value.length === 0) return undefined;
@@ -302,7 +307,7 @@ export function describeSkippedRestart(
   return {
     ...toSkipFields({
       code: obstacle === undefined || awaitsNextRestart === true ? 'restart.due' : 'restart.withheld',
-      headline: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? 'restart_for_fixes is set to none'}`,
+      headline: `a restart is due (${restart.value.join('; ')}) but ${findRestartBlocker(machine) ?? describeDeferral(restartsForFixes)}`,
       ...omitUndefined({ evidence: obstacle?.evidence }),
       advice: remedy,
     }),

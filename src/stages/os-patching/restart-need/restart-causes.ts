@@ -11,18 +11,25 @@ export interface RestartCauseFacts {
   readonly rebootRequesters?: readonly string[];
 }
 
-/** Only the upgrade shows whether one of these needs the restart, because many packages restart their own services. */
+/**
+ * Only the upgrade shows whether one of these needs the restart, because many packages restart their own services.
+ *
+ * @param restartsForAnyUpdate - True if old code is a reason even where it lacks no security fix.
+ */
 export function listRestartCauses(
   { pending, unreadChangelogs = [], rebootRequesters = [] }: RestartCauseFacts,
   hasUpdateCommand: boolean,
+  restartsForAnyUpdate: boolean,
 ): readonly RestartCause[] {
   const fixes = addSecurityFixes([], listSecurityFixes(pending.changes)).map(({ name }) => name);
+  const upgrades = pending.changes.flatMap(({ name, from }) => (from === undefined ? [] : stripArchitecture(name)));
   const requesters = pending.changes.map(({ name }) => stripArchitecture(name)).filter((name) => rebootRequesters.includes(name));
   const toCause = (kind: RestartCause['kind'], names: readonly string[]): readonly RestartCause[] =>
     names.length === 0 ? [] : [{ kind, packages: [...new Set(names)] }];
   return [
-    ...toCause('security-fix', fixes),
-    ...toCause('unread-changelog', unreadChangelogs),
+    ...(restartsForAnyUpdate
+      ? toCause('old-code', upgrades)
+      : [...toCause('security-fix', fixes), ...toCause('unread-changelog', unreadChangelogs)]),
     ...toCause('reboot-request', requesters),
     ...(hasUpdateCommand ? [{ kind: 'update-command', packages: [] } as const] : []),
   ];

@@ -1,14 +1,13 @@
 /** Determines whether a guest or another machine needs a restart because of packages that are already installed. */
 import { bootIdAndPid1StartTimeQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery } from '../../../clients/core/query.ts';
-import { readUnusedSecurityFixes } from '../../../engine/cves/unused-fixes.ts';
 import { listSecurityFixes } from '../../../model/cves/security-fixes.ts';
 import { restartsGuestsForFixes } from '../../../config/fix-restarts.ts';
 import { withAddedPackages } from '../../../engine/turns/machine-changes.ts';
 import { emptyPackageSet } from '../../../model/packages/package-set.ts';
 import {
-  isRestartOnlyForFixes,
-  listRestartReasons,
+  isRestartDeferred,
+  listOldCodeReasons,
   selectInstalledFixes,
   type RestartNeed,
 } from '../../../model/restart-facts/restart-need.ts';
@@ -22,12 +21,13 @@ import { readRebootRequests } from '../clients/any-linux.ts';
 import { isCommandOnlyPlan } from '../../../model/plan/command-only.ts';
 import { listDueRestartReasons } from './restart-reasons.ts';
 import { readLoadedDrivers } from '../../../clients/linux/kernel/dkms.ts';
-import { readOutdatedServices } from './outdated-services.ts';
+import { readOldCode } from './old-code.ts';
+import { isStepOfKind } from '../../../engine/turns/turn-progress.ts';
 import { packageManagerNames, getPackageStepName } from '../../../model/packages/package-manager.ts';
 import { packageManagerDrivers } from '../package-managers/index.ts';
 
 /**
- * Reads why the machine needs a restart. Of the security fixes that are meant to wait, only those of this turn are named.
+ * Reads why the machine needs a restart. Of the updates that are meant to wait, only those of this turn are named.
  *
  * @throws UnreadableStateError, ShellError
  */
@@ -48,7 +48,7 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
     (name) => name === packageManager || steps.has(getSiblingStepId(step, getPackageStepName(name, 'upgrade'))),
   );
   const driver = packageManagerDrivers[manager ?? 'apt'];
-  const { rebootRequiredBy, changed, kernels, serviceFiles } = await driver.readRestartFacts(hostShell);
+  const { rebootRequiredBy, changed, kernels } = await driver.readRestartFacts(hostShell);
   const systemReasons = listDueRestartReasons(
     {
       rebootRequiredBy: unwrapQueryResultOrThrow(rebootRequiredBy),
@@ -59,19 +59,18 @@ export async function readRestartNeed(step: MachineStep, context: RunContext): P
     step.guest?.kind,
   );
   if (systemReasons.length > 0) return { reasons: systemReasons, isDeferred: false };
-  const unusedFixes = await readUnusedSecurityFixes(hostShell, context.runtime.ports.store, {
-    found: listSecurityFixes(machinePlan?.set?.changes ?? []),
-    readFacts: driver.readPackagesInUse,
-  });
-  const { config } = context.runtime;
+  const { config, ports } = context.runtime;
   const installed = withAddedPackages(machinePlan?.set ?? emptyPackageSet, step.node, context.state()).changes;
-  const named = restartsGuestsForFixes(config)
-    ? unusedFixes
-    : mapQueryResult(unusedFixes, (names) => selectInstalledFixes(names, installed));
+  const oldCode = await readOldCode(hostShell, ports.store, driver, {
+    found: listSecurityFixes(machinePlan?.set?.changes ?? []),
+    updates: installed.filter(({ from }) => from !== undefined),
+  });
+  const restartsForFixes = restartsGuestsForFixes(config);
+  const hasWayBack = machinePlan?.steps.some((planned) => isStepOfKind(planned, 'snapshot', 'vzdump')) === true;
+  const fixes = restartsForFixes ? oldCode.fixes : mapQueryResult(oldCode.fixes, (names) => selectInstalledFixes(names, installed));
   return {
-    reasons: unwrapQueryResultOrThrow(listRestartReasons(systemReasons, named)),
-    isDeferred: isRestartOnlyForFixes(systemReasons, unusedFixes) && !restartsGuestsForFixes(config),
-    outdatedServices: await readOutdatedServices(hostShell, serviceFiles, installed),
+    reasons: unwrapQueryResultOrThrow(listOldCodeReasons([], { ...oldCode, fixes })),
+    isDeferred: isRestartDeferred([], oldCode, { restartsForFixes, hasWayBack }),
   };
 }
 

@@ -57,6 +57,7 @@ import { addNamedGuests } from './guests/named-guests.ts';
 import { findDamagingTurn, findMachineRecord } from '../../../model/records/machine-record.ts';
 import { addGuestRiskFacts } from './guests/restart-risks.ts';
 import { addKeptSnapshots } from './guests/kept-snapshots.ts';
+import { addSuspectRestarts } from './guests/suspect-restarts.ts';
 
 /**
  * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
@@ -177,7 +178,7 @@ async function readCluster(
   const live = await storeKernelRecords(observed, addKernelEvidence(observed, runtime.config, previous !== undefined), runtime.ports);
   const withFixes = previous === undefined ? await readUnusedNodeFixes(live, runtime.ports) : keepUnusedNodeFixes(live, previous);
   const withBackups = await addStoredBackupsToClusterState(withFixes, runtime, previous);
-  return addBackupServerTasksToGuests(await addGuestRiskFacts(withBackups, runtime), runtime);
+  return addBackupServerTasksToGuests(await addGuestRiskFacts(addSuspectRestarts(withBackups, stored.machines), runtime), runtime);
 }
 
 function getReportedTasks(host: HostQueryResult): readonly TaskFacts[] | undefined {

@@ -6,6 +6,7 @@ import type { PackageManagerDriver } from '../driver.ts';
 import { detachedJobRunner } from '../job-runners.ts';
 import { createSolverDriver } from '../solver-driver.ts';
 import { apkUpgradeSimulationQuery, apkInstalledQuery, apkRefreshArgv, apkUpgradeArgv } from './clients/apk.ts';
+import { readApkPackagesInUse } from './packages-in-use.ts';
 
 export const apkDriver: PackageManagerDriver = createSolverDriver({
   family: 'alpine',
@@ -17,6 +18,7 @@ export const apkDriver: PackageManagerDriver = createSolverDriver({
   needsSystemd: false,
   refreshArgv: apkRefreshArgv(),
   installedQuery: apkInstalledQuery,
+  readPackagesInUse: readApkPackagesInUse,
   upgradeArgv: apkUpgradeArgv,
   simulateUpgrade: async (hostShell, request) => (await runQueries(hostShell, { pending: apkUpgradeSimulationQuery(request) })).pending,
   // apk does not record when packages were installed, so `changed` is always empty.

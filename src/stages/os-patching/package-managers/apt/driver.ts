@@ -9,9 +9,7 @@ import {
   uptimeQuery,
 } from '../../../../clients/linux/host.ts';
 import { kernelAndRebootPackageInstallTimesQuery, kernelPackagesQuery } from '../../../../clients/linux/os-facts.ts';
-import { optionalQuery, runQueries, runQuery, tryQuery } from '../../../../clients/core/query.ts';
-import { valueOrDefault } from '../../../../model/query-result.ts';
-import { changedServiceFilesQuery } from '../../../../clients/linux/loaded-code.ts';
+import { runQueries, runQuery, tryQuery } from '../../../../clients/core/query.ts';
 import { aptUpdateArgv } from '../../../../clients/apt/apt-get.ts';
 import { installedSourcesQuery } from '../../../../clients/apt/installed-sources.ts';
 import { upgradeArchiveSizesQuery } from '../../../../clients/apt/simulation.ts';
@@ -40,20 +38,17 @@ export const aptDriver: PackageManagerDriver = {
 };
 
 async function readDpkgFacts(hostShell: HostShell): Promise<PackageRestartFacts> {
-  const { mark, packages, times, nowMs, uptimeS, kernels, serviceFiles } = await runQueries(hostShell, {
+  const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(hostShell, {
     mark: rebootRequiredFileQuery,
     packages: rebootRequiredPackagesQuery,
     times: kernelAndRebootPackageInstallTimesQuery,
     nowMs: hostTimeQuery,
     uptimeS: uptimeQuery,
     kernels: kernelPackagesQuery,
-    serviceFiles: optionalQuery(changedServiceFilesQuery),
   });
   return {
     rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
     kernels,
-    // No decision depends on these.
-    serviceFiles: valueOrDefault(serviceFiles, []),
   };
 }

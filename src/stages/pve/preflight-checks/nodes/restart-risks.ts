@@ -6,17 +6,21 @@ import { isRepairedOutsideCluster } from '../../../../gates/rollback/node-rollba
 import { findNodeRollback } from '../../../../model/run/run-spec.ts';
 import { assessRestartRisks } from '../../../../gates/boot-safety/restart-risks.ts';
 import { formatGuestTitle, isKnownToBeRunning, type GuestFacts } from '../../../../model/guests/guest.ts';
-import { chooseEvacuationMethod, isShutdownMethod } from '../../../../model/guest-policies/evacuation-method.ts';
+import { chooseEvacuationMethod, evacuationRestartsGuest, isShutdownMethod } from '../../../../model/guest-policies/evacuation-method.ts';
 import { valueOrDefault } from '../../../../model/query-result.ts';
 import type { Finding } from '../../../../model/run/finding.ts';
 import { rich } from '../../../../model/text/rich-text.ts';
 import { willEvacuateGuest, type PreflightCheck, type PreflightContext, type ReachableNode } from '../check-context.ts';
 import { hasIsoImage } from '../../../../model/restart-facts/restart-risks.ts';
+import { describeSuspectRestart } from '../../../../gates/failure-limits/suspect-versions.ts';
 
 export const checkRestartRisks: PreflightCheck = (context) => {
   const nodes = new Set(context.hosts.map(({ node }) => node));
   const guests = valueOrDefault(context.cluster.guests, []).filter((guest) => nodes.has(guest.node) && isKnownToBeRunning(guest));
-  return [...context.hosts.flatMap((host) => assessNode(host, context)), ...guests.flatMap((guest) => assessGuest(guest, context))];
+  return [
+    ...context.hosts.flatMap((host) => assessNode(host, context)),
+    ...guests.flatMap((guest) => [...assessGuest(guest, context), ...assessSuspects(guest, context)]),
+  ];
 };
 
 /** The checks `next-boot` and `zfs` report the gate's answer on a node's drivers and pools. */
@@ -53,6 +57,18 @@ function assessGuest(guest: GuestFacts, context: PreflightContext): readonly Fin
     guest,
     storages: needsImages ? valueOrDefault(cluster.storages, []) : [],
   }).map((risk) => offerPatching({ ...risk, evidence: `${risk.evidence}; draining ${guest.node} restarts it` }, guest.node));
+}
+
+/** One guest's suspect does not hold back its node's fixes, so the owner is only warned. */
+function assessSuspects(guest: GuestFacts, context: PreflightContext): readonly Finding[] {
+  const { cluster, config } = context;
+  const risk = describeSuspectRestart(
+    formatGuestTitle(guest),
+    cluster.suspectRestarts?.find(({ vmid }) => vmid === guest.vmid)?.suspects ?? [],
+  );
+  if (risk === undefined || !willEvacuateGuest(guest, context)) return [];
+  if (!evacuationRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind)) return [];
+  return [{ ...risk, severity: 'warning', evidence: `${risk.evidence}; draining ${guest.node} restarts it` }];
 }
 
 function offerPatching(risk: Finding, node: string): Finding {

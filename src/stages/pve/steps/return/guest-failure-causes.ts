@@ -15,6 +15,9 @@ import { learnFromCanaryPause } from '../verify/canary-pauses.ts';
 import { learnFromPause } from '../verify/kernel-records.ts';
 import { readRemainingSuspects, recordFailedReturn } from './return-records.ts';
 import { cmd, joinText, rich } from '../../../../model/text/rich-text.ts';
+import { readRecordsBeforeRun } from '../../../../engine/records/record-store.ts';
+import { describeUnusedUpdates, findCopyBeforeUnusedUpdate } from '../../../../model/records/unused-updates.ts';
+import { formatGuestRollbackCommand } from '../../../../model/run/guest-rollback.ts';
 
 /**
  * Explains a pause by the stopped guests that serve or route the storage of all its unresponsive guests. One on the patched node does not
@@ -43,6 +46,41 @@ export async function blameStoppedStorageProviders(pause: PauseError, node: stri
   });
 }
 
+/**
+ * Names the updates that the unresponsive guests had never run before this start, with the way back from each.
+ *
+ * @returns `isExplained` is false if the node's updates remain suspect, because something else has failed too.
+ */
+async function blameUnusedUpdates(
+  pause: PauseError,
+  context: RunContext,
+): Promise<{ readonly pause: PauseError; readonly isExplained: boolean }> {
+  const { guestsDown = [], unhealthyNodes = [], evidence, advice } = pause.reason;
+  const records = pause.code === 'guest.unresponsive' ? await readRecordsBeforeRun(context) : [];
+  const suspects = records.flatMap((record) => {
+    const { title, guest, isGone, versionsAwaitingRestart: unused } = record;
+    if (guest === undefined || isGone === true || unused === undefined || !guestsDown.includes(guest.vmid)) return [];
+    const snapshot = findCopyBeforeUnusedUpdate(record)?.name;
+    const command = snapshot === undefined ? undefined : formatGuestRollbackCommand({ guest: `${guest.vmid}`, snapshot });
+    return {
+      evidence: `the first suspect in ${title} is ${describeUnusedUpdates(unused)}`,
+      advice:
+        command === undefined
+          ? []
+          : [
+              rich`to take that update of ${title} back, with everything written since, end the run: ${cmd`proxroll cancel`}; then: ${command}`,
+            ],
+    };
+  });
+  if (suspects.length === 0) return { pause, isExplained: false };
+  const reason = {
+    ...pause.reason,
+    evidence: [evidence, ...suspects.map((suspect) => suspect.evidence)].join('; '),
+    advice: joinText([...suspects.flatMap((suspect) => suspect.advice), advice], '; '),
+  };
+  return { pause: new PauseError(pause.code, reason), isExplained: suspects.length === guestsDown.length && unhealthyNodes.length === 0 };
+}
+
 /** A cluster that cannot be read shows no other cause, and must not replace the pause with its own error. */
 async function listStoppedGuests(context: RunContext): Promise<readonly GuestFacts[]> {
   try {
@@ -55,9 +93,14 @@ async function listStoppedGuests(context: RunContext): Promise<readonly GuestFac
 
 /**
  * Records a pause against the updates of the node, and adds them and their rollbacks to it. If guests have failed there, the new kernel and
- * the packages that start those guests are suspect together.
+ * the packages that start those guests are suspect together, unless an update in each guest had never run before.
  */
 export async function blameUpdates(cause: PauseError, nodeInTurn: string, context: RunContext): Promise<PauseError> {
+  const { pause, isExplained } = await blameUnusedUpdates(cause, context);
+  return isExplained ? pause : blameNodeUpdates(pause, nodeInTurn, context);
+}
+
+async function blameNodeUpdates(cause: PauseError, nodeInTurn: string, context: RunContext): Promise<PauseError> {
   // A drain sends its guests to nodes that the run has already patched.
   const node = cause.draft.failedOn ?? nodeInTurn;
   const failsGuests = cause.code === 'canary.failed' || cause.code === 'return.failed';
