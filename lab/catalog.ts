@@ -64,6 +64,13 @@ export const proofCatalog = {
     cost: { minutes: 30, cores: 1.5, memoryGib: 4 },
     guards: ['src/stages/os-patching/verdict', 'src/stages/os-patching/restart-need'],
   },
+  'real-updates': {
+    usage: 'DEB [--only NAME,...]',
+    summary: "installs Debian's own updates with the suggested configuration, and asks needrestart for old code afterwards",
+    variants: [['bookworm']],
+    cost: { minutes: 15, memoryGib: 2 },
+    guards: ['src/stages/os-patching/restart-need', 'src/clients/linux/loaded-code.ts'],
+  },
   machines: {
     usage: 'DEB',
     summary: 'patches a busy backup server, a NAS with a writing client and another host, after nodes and guests',

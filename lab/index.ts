@@ -23,6 +23,7 @@ import { LabUnavailableError, prepareTools, type LabTools } from './tools.ts';
 import { runFaultProofs, findUnknownFaultProofs } from './proofs/trouble/runner.ts';
 import type { LabRun } from './isolation/lab-run.ts';
 import type { LabRequest } from './cli/request.ts';
+import { updatedGuests } from './proofs/real-updates/guests.ts';
 
 const usage = `usage: node --import tsx lab/index.ts COMMAND
   prove DEB [--seed N]          what a change must pass: whole runs on a cluster and on network devices
@@ -94,6 +95,7 @@ function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'ceph') return only.every((name) => cephProofParts.some((part) => part === name));
   if (command === 'real-boots') return only.every((name) => realBootParts.some((part) => part === name));
   if (command === 'compose' || command === 'storage') return true;
+  if (command === 'real-updates') return only.every((name) => updatedGuests.some((guest) => guest.name === name));
   if (command === 'applications') return only.every((name) => Object.hasOwn(applicationCases, name));
   return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
@@ -139,6 +141,9 @@ async function downloadProofDependencies(
       break;
     case 'applications':
       await (await import('./proofs/applications/prove.ts')).downloadApplications(suite, only);
+      break;
+    case 'real-updates':
+      await (await import('./proofs/real-updates/prove.ts')).downloadRealUpdates();
       break;
     case 'run':
       if (installsFromGit === true) await Promise.all([prepareBaseFileSystem(suite, tools, gitInstallPackages), prepareNpmCache()]);

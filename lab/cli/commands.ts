@@ -47,12 +47,14 @@ import { proveSchedules } from '../proofs/schedules/prove.ts';
 import { proveNights } from '../proofs/patching/nights.ts';
 import { proveProblemsUpgrade } from '../proofs/patching/problems-upgrade.ts';
 import { proveOutages } from '../proofs/schedules/prove-outages.ts';
+import { proveRealUpdates } from '../proofs/real-updates/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
 const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
   ceph: proveCeph,
   'real-boots': proveRealBoots,
   applications: proveApplications,
+  'real-updates': proveRealUpdates,
   machines: proveMachines,
   patching: provePatching,
   'release-upgrade': proveReleaseUpgrade,

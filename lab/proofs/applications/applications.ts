@@ -1,5 +1,6 @@
 /** The applications that the guests run. Each is set up by its Debian package, and then only as far as a client needs it. */
 import type { Suite } from '../../suite.ts';
+import { addService } from './changes.ts';
 
 export interface Application {
   readonly packages: readonly string[];
@@ -109,6 +110,14 @@ export const uuidd: Application = { ...baseSystem, request: 'uuidd --time' };
 
 /** polkit stays once D-Bus has started it, and systemd-hostnamed exits when it is idle. */
 export const dbusServices: Application = { packages: ['polkitd'], request: 'pkaction >/dev/null && hostnamectl hostname' };
+
+/** Like most programs for Node.js, this one does not come from a package. */
+export const nodeServer: Application = {
+  packages: ['nodejs', 'libnode108'],
+  setup: `echo 'require("http").createServer((_, reply) => reply.end("hello")).listen(1880)' >/srv/server.js
+    ${addService('server', 'ExecStart=/usr/bin/node --max-http-header-size=32768 /srv/server.js')}`,
+  request: 'curl -fsS http://127.0.0.1:1880/',
+};
 
 /** The worker runs under supervisord, and has no port. */
 export const supervisor: Application = {

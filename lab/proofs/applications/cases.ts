@@ -92,6 +92,21 @@ const breakingUpdates: Readonly<Record<string, Update>> = {
   'instance-option': { ...instance, change: removeName('usr/bin/redis-check-rdb', 'maxmemory-samples') },
 };
 
+/** These packages leave the old program running, and fix nothing. Only the restart for their old code shows the damage. */
+const dormantBreaks: Readonly<Record<string, Update>> = {
+  'containerd-shim': {
+    application: apps.docker,
+    packages: ['containerd'],
+    change: removeName('usr/bin/containerd-shim-runc-v2', 'publish-binary'),
+  },
+  'node-option': {
+    application: apps.nodeServer,
+    packages: ['libnode\\d+', 'nodejs'],
+    change: removeName('usr/lib/*/libnode.so.*', 'max-http-header-size'),
+  },
+  'worker-option': { ...supervisor, packages: ['inotify-tools'], change: removeName('usr/bin/inotifywait', 'recursive') },
+};
+
 const movedPhpSocket = { ...php, change: 'cd etc/php/*/fpm; ' + shipFile('pool.d/zz.conf', '[www]\nlisten = /run/php/www.sock') };
 
 const updatesWithWrongAnswers: Readonly<Record<string, Update>> = {
@@ -115,6 +130,7 @@ const casesOfOneSuite: Readonly<Record<Suite, readonly string[]>> = {
   bookworm: [
     ...['nginx', 'libssl', 'renamed-unit', 'python-running', 'socket-activation', 'instance', 'user-service'],
     ...['postfix-option', 'user-service-option', 'nginx-directive', 'mosquitto-crash-20s', 'nginx-502-with-check'],
+    ...Object.keys(dormantBreaks),
   ],
 };
 
@@ -131,7 +147,7 @@ function toCases(kind: UpdateKind, updates: Readonly<Record<string, Update>>): R
 
 /** The cases that take longest come first. */
 export const applicationCases: Readonly<Record<string, ApplicationCase>> = {
-  ...toCases('breaking', { ...breakingServerUpdates, ...breakingUpdates }),
+  ...toCases('breaking', { ...breakingServerUpdates, ...breakingUpdates, ...dormantBreaks }),
   ...toCases('wrong-answer', { ...wrongAnswers, ...updatesWithWrongAnswers }),
   ...toCases('sound', { ...soundServerUpdates, ...soundUpdates }),
 };
