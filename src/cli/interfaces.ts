@@ -47,7 +47,10 @@ import type { DismissalNote, DismissalRecord } from '../model/records/dismissal.
 import type { DismissalResult } from '../report/status/dismissal-text.ts';
 import type { MachineProblem } from '../model/records/open-problems.ts';
 import type { MachineRecord } from '../model/records/machine-record.ts';
-import type { ConfigFileText, ConfigSuggestion } from './config-suggest/suggest-config.ts';
+import type { ConfigFileText } from './config-suggest/addition.ts';
+import type { SetupChoices } from './config-suggest/setup-choices.ts';
+import type { SiteSurvey } from './config-suggest/site-survey.ts';
+import type { ConfigSuggestion } from './config-suggest/suggest-config.ts';
 import type { RebootReadiness } from '../stages/pve/preflight-checks/reboot-readiness.ts';
 import type { NodeLimit } from '../model/run/node-limit.ts';
 import type { NextAttempt } from '../engine/schedules/next-attempt.ts';
@@ -394,8 +397,10 @@ export interface CliActions {
     vmids: readonly number[],
     options: { readonly withConfigLines: boolean },
   ): Promise<{ readonly guests: readonly GuestListRow[]; readonly configLines: readonly string[] }>;
-  /** Suggests the settings that this configuration file lacks, without changing anything. */
-  suggestConfig(existing: ConfigFileText): Promise<ConfigSuggestion>;
+  /** Reads the cluster and its guests for a suggestion, without changing anything. */
+  surveySite(existing: ConfigFileText): Promise<SiteSurvey>;
+  /** Suggests the settings that the configuration file lacks, without changing anything. */
+  suggestConfig(survey: SiteSurvey, choices?: SetupChoices): Promise<ConfigSuggestion>;
   /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
   /** Returns the cluster-wide hold that prevents the timer from starting a run at the time `atMs` (by default, now), if there is one. */

@@ -26,6 +26,7 @@ import { addRehearseCommand } from './commands/rehearse.ts';
 import { addReportCommand } from './commands/report.ts';
 import { addResumeCommand } from './commands/resume.ts';
 import { addRunCommand } from './commands/run.ts';
+import { addSetupCommand } from './commands/setup.ts';
 import { addServiceCommand } from './commands/service.ts';
 import { hasJsonOption } from './options/options.ts';
 import { formatJsonOutput } from '../report/json-output.ts';
@@ -99,6 +100,7 @@ export function buildCliProgram(session: CliSession): Command {
     session.globals = { debug: debug === true, ...omitUndefined({ configFile: config }) };
   });
   for (const add of [
+    addSetupCommand,
     addUpdatesCommand,
     addCheckCommand,
     addPlanCommand,
@@ -148,7 +150,7 @@ function addHelpHints(command: Command, name: string, session: CliSession): void
 
 /** The main help lists the commands by task, with the everyday ones first. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
-  ['Patch nodes and guests', ['updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
+  ['Patch nodes and guests', ['setup', 'updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
   ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold', 'dismiss']],
   ['When an update is bad', ['rollback', 'reject']],
   ['Before a run', ['check', 'why-not', 'explain', 'approve']],

@@ -17,7 +17,7 @@ import { defaultConfigFile } from '../config/source.ts';
 import { getConfiguredWindowStatus } from '../engine/time-budget/time-left.ts';
 import { knownValue, unknownValue, type QueryResult } from '../model/query-result.ts';
 import { parseSchedule, toCalendarExpressions, type TimerState } from '../model/schedules/schedule-syntax.ts';
-import { CalendarRejectedError } from '../ports/timer.ts';
+import { CalendarRejectedError, type RunTimer } from '../ports/timer.ts';
 import { capitalizeSentence, wrapText } from '../report/terminal/text-layout.ts';
 import { formatWeekdayDateTime } from '../report/terminal/time-format.ts';
 import { CommandRefusedError } from './errors/errors.ts';
@@ -183,6 +183,12 @@ const maxApplyRounds = 3;
  * @throws CommandRefusedError if there is no timer for this configuration file, or if systemd does not know the time zone.
  */
 export async function applySchedule(session: CliSession): Promise<void> {
+  await giveTimerItsSchedule(session, await openConfiguredTimer(session));
+  printNextScheduledRun(session, await describeNextScheduledRun(session));
+}
+
+/** @throws CommandRefusedError if there is no timer for this configuration file. */
+export async function openConfiguredTimer(session: CliSession): Promise<RunTimer> {
   if (!usesTimerConfigFile(session))
     throw new CommandRefusedError(
       `the timer only uses ${defaultConfigFile}`,
@@ -191,6 +197,10 @@ export async function applySchedule(session: CliSession): Promise<void> {
     );
   const timer = await session.environment.openTimer?.();
   if (timer === undefined) throw new CommandRefusedError('systemd is not running on this machine', '', 'run this command on the node');
+  return timer;
+}
+
+export async function giveTimerItsSchedule(session: CliSession, timer: RunTimer): Promise<void> {
   for (let round = 0; round < maxApplyRounds; round++) {
     const config = await session.config();
     if (isScheduleApplied(config, await timer.read())) break;
@@ -200,5 +210,4 @@ export async function applySchedule(session: CliSession): Promise<void> {
       throw new CommandRefusedError(headline, error.message, advice);
     });
   }
-  printNextScheduledRun(session, await describeNextScheduledRun(session));
 }

@@ -15,6 +15,8 @@ export interface RunTimer {
    * @throws CalendarRejectedError before anything is changed.
    */
   apply(calendars: readonly string[]): Promise<void>;
+  /** Turns the timer on or off, now and for later boots. */
+  setEnabled(isEnabled: boolean): Promise<void>;
   /** Tells the running service whether the timer has started it for a time before the timer was turned on or got its times. */
   isStartForMissedTime(): Promise<boolean>;
 }

@@ -35,6 +35,7 @@ async function call(argv: readonly string[], text: string, initial?: TimerState 
       state = { ...packaged, calendars: calendars.length === 0 ? packaged.calendars : calendars, appliedCalendars: calendars };
       return Promise.resolve();
     },
+    setEnabled: () => Promise.reject(new Error('no command in this test may turn the timer on or off')),
     isStartForMissedTime: () => Promise.resolve(false),
     ...overrides,
   };

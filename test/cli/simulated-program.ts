@@ -226,7 +226,7 @@ export class SimulatedProgram {
   }
 
   /** Runs a command as the operator on the local node. */
-  async calls(argv: readonly string[], person?: Partial<InteractiveTerminal>, page = unusedPageHooks): Promise<CommandOutput> {
+  async calls(argv: readonly string[], person?: Partial<CliEnvironment>, page = unusedPageHooks): Promise<CommandOutput> {
     let [out, err] = ['', ''];
     const { world, clock } = this;
     const hooks = [this.#counting(), ...(this.#setting.hooks ?? []), this.#systemd()];
@@ -307,7 +307,7 @@ export class SimulatedProgram {
     argv: readonly string[],
     ports: Ports,
     to: { readonly out: (text: string) => void; readonly err: (text: string) => void; readonly caller?: string | undefined },
-    person?: Partial<InteractiveTerminal>,
+    person?: Partial<CliEnvironment>,
     page = unusedPageHooks,
   ): Promise<ExitCode> {
     const { clock } = ports;

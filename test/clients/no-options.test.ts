@@ -318,6 +318,7 @@ const wordless = new Set([
     'cephUnitStatesQuery',
     'controlCephUnits',
     'controlTimer',
+    'setTimerEnabled',
     'writeClusterLockHolderFile',
     'writeHoldFile',
     'removeHoldFile',

@@ -6,9 +6,16 @@ export function simulateDocker(process: SimProcess): number {
   const { containers = [], crashingContainers } = process.node;
   const [, verb, ...options] = process.argv;
   if (verb === 'inspect') return inspectContainers(process, options.slice(3));
-  if (verb === 'info') process.out(containers.some(isSwarmTask) ? '1' : '0');
+  if (options.includes('label=com.docker.compose.oneoff=False')) process.out(...containers.flatMap(formatComposeLabels));
+  else if (verb === 'info') process.out(containers.some(isSwarmTask) ? '1' : '0');
   else process.out(...containers, ...(options.includes('status=running') ? [] : crashingContainers));
   return 0;
+}
+
+/** Compose names a container PROJECT-SERVICE-NUMBER. Every simulated project has its folder in `/opt`. */
+function formatComposeLabels(name: string): readonly string[] {
+  const project = /^(.+)-[a-z]+-\d+$/.exec(name)?.[1];
+  return project === undefined ? [] : [`/opt/${project}|/opt/${project}/compose.yaml`];
 }
 
 function inspectContainers(process: SimProcess, names: readonly string[]): number {

@@ -11,6 +11,7 @@ import {
   readNextTimerStart,
   reloadUnitFiles,
   scheduleDropInPath,
+  setTimerEnabled,
   timerUnitQuery,
 } from '../../clients/linux/systemd/timer-schedule.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -36,6 +37,7 @@ export function createSystemdRunTimer(shell: Shell): RunTimer {
       };
     },
     listStarts,
+    setEnabled: (isEnabled) => setTimerEnabled(local, isEnabled),
     isStartForMissedTime: () => isStartForMissedTime(local),
     apply: async (calendars) => {
       // systemd would ignore an expression that it cannot parse, such as one with an unknown time zone, and the timer would never fire.

@@ -38,6 +38,7 @@ import { describeChangesSinceApproval, savePlanByDigest, findPlanByDigest } from
 import { listStageNames, withoutMaintenanceWindows, type Runtime } from '../../engine/context/runtime.ts';
 import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { surveySite } from '../config-suggest/site-survey.ts';
 import { suggestConfig, suggestGuestLines } from '../config-suggest/suggest-config.ts';
 import { listUnifiDevices } from '../../stages/unifi/list-devices.ts';
 import { writeScheduleSummary } from '../../web/status-api/schedule-summary.ts';
@@ -341,7 +342,8 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       const guests = await listGuestUpdateStatuses(readOnly, cluster, vmids);
       return { guests, configLines: withConfigLines ? await suggestGuestLines(guests, cluster, readOnly) : [] };
     },
-    suggestConfig: (existing) => suggestConfig(toReadOnlyRuntime(runtime), existing),
+    surveySite: (existing) => surveySite(toReadOnlyRuntime(runtime), existing),
+    suggestConfig: (survey, choices) => suggestConfig(toReadOnlyRuntime(runtime), survey, choices),
     devices: async (controller) => {
       const readOnly = toReadOnlyRuntime(runtime);
       return listUnifiDevices(readOnly, await discoverCluster(readOnly), controller);

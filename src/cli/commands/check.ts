@@ -41,37 +41,45 @@ export function addCheckCommand(program: Command, session: CliSession): void {
     'check as if the failed check with this id were overridden; can be repeated',
   );
   command.action(async (targets: readonly string[], options: CheckOptions) => {
-    const { json, release, accept, schedule } = options;
+    const { release, schedule } = options;
     if (release === newRelease.debianMajor) return checkGuestRelease(session, targets, options);
     if (release !== undefined && (targets.length > 0 || schedule !== undefined))
       throw new CommandRefusedError(`--release ${release} checks the whole cluster, so it takes no targets`, '', releaseUsage);
     if (release !== undefined) return checkRelease(session, options);
-    session.setRunScope(omitUndefined({ accept, schedule }), targets);
-    const actions = await session.connect();
-    const result = await actions.check();
-    const blockingRun = await findBlockingRun(actions, session.globals.schedule);
-    const reboot = blockingRun === undefined ? await actions.checkReboots(result) : undefined;
-    const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...(reboot ?? result).findings];
-    const blocked = findings.some(isBlockingFinding);
-    assertAcceptedIdsExist(accept, findings);
-    if (json)
-      session.printJson(checkOutput, {
-        blocked,
-        findings: sortFindingsBySeverity(findings),
-        ...omitUndefined({ targets: result.plan.targets, canReboot: reboot && !blocked && reboot.obstacles.length === 0 }),
-      });
-    // No check says why a target would be skipped, so its plan is shown too.
-    else if (targets.length > 0 || schedule !== undefined)
-      session.print(formatPlanWithFindings(findings, result.plan, session.textOptions(), await actions.readEarlierRuns('')));
-    else {
-      const summary = formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''));
-      const isPartial = isEmptyPlan(result.plan) && coversMoreThanNodes(await session.config());
-      session.print(formatFindings(findings, session.textOptions(), isPartial ? `${summary} on the nodes` : summary));
-      if (isPartial && !blocked) session.print('For the guests and other machines, see: proxroll plan\n');
-    }
-    if (!json && reboot !== undefined && (!blocked || reboot.obstacles.length > 0)) session.print(formatRebootVerdict(reboot.obstacles));
-    session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+    await checkRun(session, targets, options);
   });
+}
+
+export async function checkRun(
+  session: CliSession,
+  targets: readonly string[] = [],
+  { json, accept, schedule }: CheckOptions = {},
+): Promise<void> {
+  session.setRunScope(omitUndefined({ accept, schedule }), targets);
+  const actions = await session.connect();
+  const result = await actions.check();
+  const blockingRun = await findBlockingRun(actions, session.globals.schedule);
+  const reboot = blockingRun === undefined ? await actions.checkReboots(result) : undefined;
+  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...(reboot ?? result).findings];
+  const blocked = findings.some(isBlockingFinding);
+  assertAcceptedIdsExist(accept, findings);
+  if (json)
+    session.printJson(checkOutput, {
+      blocked,
+      findings: sortFindingsBySeverity(findings),
+      ...omitUndefined({ targets: result.plan.targets, canReboot: reboot && !blocked && reboot.obstacles.length === 0 }),
+    });
+  // No check says why a target would be skipped, so its plan is shown too.
+  else if (targets.length > 0 || schedule !== undefined)
+    session.print(formatPlanWithFindings(findings, result.plan, session.textOptions(), await actions.readEarlierRuns('')));
+  else {
+    const summary = formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''));
+    const isPartial = isEmptyPlan(result.plan) && coversMoreThanNodes(await session.config());
+    session.print(formatFindings(findings, session.textOptions(), isPartial ? `${summary} on the nodes` : summary));
+    if (isPartial && !blocked) session.print('For the guests and other machines, see: proxroll plan\n');
+  }
+  if (!json && reboot !== undefined && (!blocked || reboot.obstacles.length > 0)) session.print(formatRebootVerdict(reboot.obstacles));
+  session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
 }
 
 /** `check` reads only the nodes' updates, so it cannot tell whether these have anything to do. */

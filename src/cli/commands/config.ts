@@ -26,6 +26,7 @@ import { findNotificationReceiverProblems } from '../actions/notifications/loade
 import { CommandRefusedError } from '../errors/errors.ts';
 import { applySchedule, findScheduleIssues } from '../schedule.ts';
 import type { CliSession } from '../session.ts';
+import { printGuestsAtRisk, readConfigFileText } from '../setup/config-file.ts';
 import { findHookProgramProblems } from '../actions/hook-programs.ts';
 import { configCheckOutput, settingsOutput } from '../json/setup.ts';
 import { isEmptyGroup, resolveScheduleTargets, resolveTargets } from '../../engine/targets/resolve-targets.ts';
@@ -97,12 +98,9 @@ export function addConfigCommand(program: Command, session: CliSession): void {
 async function printSuggestion(session: CliSession): Promise<void> {
   const actions = await session.connect();
   const { configFile } = session.globals;
-  const file = configFile ?? defaultConfigFile;
-  const text = await session.environment.readText(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return '';
-    throw error;
-  });
-  const { addition, notes, obstacles, guestsAtRisk } = await actions.suggestConfig({ file, text });
+  const existing = await readConfigFileText(session);
+  const { file } = existing;
+  const { addition, notes, obstacles, guestsAtRisk } = await actions.suggestConfig(await actions.surveySite(existing));
   const command = configFile === undefined ? 'proxroll' : `proxroll -c ${posixQuoteAll([file])}`;
   if (addition === '') session.printNotice(`There is nothing to add to ${file}.`);
   else session.printUnredacted(addition);
@@ -114,14 +112,7 @@ async function printSuggestion(session: CliSession): Promise<void> {
   for (const note of notes) session.printNotice(`\n${note}`);
   if (addition !== '' && session.environment.out.isTerminal)
     session.printNotice(`\nNothing was written. To append these lines:\n    ${command} config suggest >> ${posixQuoteAll([file])}`);
-  if (guestsAtRisk.length > 0)
-    session.printNotice(
-      [
-        '\nWarning: an automatic rollback could discard recent data of these servers:',
-        ...guestsAtRisk.map((guest) => `  ${formatGuestTitle(guest)}`),
-        'To prevent that, set "snapshot: keep" in their entries under guests.patch.',
-      ].join('\n'),
-    );
+  printGuestsAtRisk(session, guestsAtRisk);
   if (obstacles.length === 0) return;
   const titles = groupSimilarFindings(obstacles).map(([finding]) => `  ${formatFindingTitle(finding)}`);
   session.printNotice(['', 'This would still prevent a run or a reboot:', ...titles, `For the fixes: ${command} check`].join('\n'));

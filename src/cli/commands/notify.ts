@@ -22,48 +22,48 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     .description('send a test message to all receivers, or to those named, and show the result for each')
     .argument('[receiver...]', 'receiver names from the configuration')
     .option('--json', 'print the result as JSON')
-    .action(async (requested: readonly string[], { json }: { json?: true }) => {
-      const config = await session.config();
-      const known = Object.keys(config.receivers);
-      // Version 0.3.0 had a second default receiver, `root-reboots`, whose mails now go to `root`.
-      const usesDefaults = isDeepStrictEqual(config.receivers, defaultReceivers);
-      const names = requested.map((name) => (usesDefaults && name === 'root-reboots' ? 'root' : name));
-      const unknownNames = names.filter((name) => !known.includes(name));
-      if (known.length === 0)
-        throw new CommandRefusedError(
-          'the configuration has no receivers, so no message was sent',
-          '',
-          'add one under `receivers`; see docs/notifications.md for the settings',
-        );
-      if (unknownNames.length > 0)
-        throw new CommandRefusedError(
-          `there is no receiver ${unknownNames.join(', ')}`,
-          `configured receivers: ${known.join(', ')}`,
-          'name one of the configured receivers, or omit the name to test all of them',
-        );
-      const { environment } = session;
-      const loaded = await environment.loadReceivers(config);
-      const message = buildTestNotification(loaded.host, environment.clock.now());
-      const results = await session.progress.during('Sending the test message', () =>
-        Promise.all(
-          known
-            .filter((name) => names.length === 0 || names.includes(name))
-            .map(async (name): Promise<NotificationTestResult> => {
-              const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
-              const delivery = await deliverByName(loaded, name, message);
-              return delivery.kind === 'delivered'
-                ? { ...identity, delivered: true }
-                : { ...identity, delivered: false, why: delivery.why };
-            }),
-        ),
-      );
-      await recordTest(session, results);
-      if (json) session.printJson(notificationTestOutput, results);
-      else
-        for (const { receiver, kind, delivered, why = '' } of results)
-          session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
-      session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
-    });
+    .action((requested: readonly string[], { json }: { json?: true }) => testReceivers(session, requested, json));
+}
+
+export async function testReceivers(session: CliSession, requested: readonly string[] = [], json = false): Promise<void> {
+  const config = await session.config();
+  const known = Object.keys(config.receivers);
+  // Version 0.3.0 had a second default receiver, `root-reboots`, whose mails now go to `root`.
+  const usesDefaults = isDeepStrictEqual(config.receivers, defaultReceivers);
+  const names = requested.map((name) => (usesDefaults && name === 'root-reboots' ? 'root' : name));
+  const unknownNames = names.filter((name) => !known.includes(name));
+  if (known.length === 0)
+    throw new CommandRefusedError(
+      'the configuration has no receivers, so no message was sent',
+      '',
+      'add one under `receivers`; see docs/notifications.md for the settings',
+    );
+  if (unknownNames.length > 0)
+    throw new CommandRefusedError(
+      `there is no receiver ${unknownNames.join(', ')}`,
+      `configured receivers: ${known.join(', ')}`,
+      'name one of the configured receivers, or omit the name to test all of them',
+    );
+  const { environment } = session;
+  const loaded = await environment.loadReceivers(config);
+  const message = buildTestNotification(loaded.host, environment.clock.now());
+  const results = await session.progress.during('Sending the test message', () =>
+    Promise.all(
+      known
+        .filter((name) => names.length === 0 || names.includes(name))
+        .map(async (name): Promise<NotificationTestResult> => {
+          const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
+          const delivery = await deliverByName(loaded, name, message);
+          return delivery.kind === 'delivered' ? { ...identity, delivered: true } : { ...identity, delivered: false, why: delivery.why };
+        }),
+    ),
+  );
+  await recordTest(session, results);
+  if (json) session.printJson(notificationTestOutput, results);
+  else
+    for (const { receiver, kind, delivered, why = '' } of results)
+      session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
+  session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
 }
 
 /** Ends the problems of the receivers that work again, or have been removed. */

@@ -1,7 +1,7 @@
 /** Writes the entries under `guests.patch` that `proxroll config suggest` and `proxroll guests` print. */
 import { resolveGuestPatchSettings } from '../../config/guest-patching.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { formatGuestSelector, hasTag, isSameTag, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
+import { formatGuestSelector, hasTag, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
 import { formatShortList } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { mayOverrideSnapshot, risksData } from './database-rollback-risk.ts';
@@ -31,6 +31,8 @@ export interface GuestSuggestion {
   readonly offered: readonly string[];
   /** The guests that stay unpatched, because the owner may have deleted their lines. */
   readonly declined: readonly GuestFacts[];
+  /** The guests whose recipes are offered. */
+  readonly recipeCandidates: readonly GuestProfile[];
 }
 
 /**
@@ -69,12 +71,6 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
       addNote(`${chooseKey(one.guest, site)}: false`, `${formatGuestTitle(one.guest)}: ${findExclusion(one, site) ?? ''}`),
     ),
     ...commentOn('Left out; "proxroll guests" says why', isFirst ? leftOut : []),
-    ...suggestRecipes(
-      isFirst ? [...selected, ...others] : single,
-      leftOut,
-      [...single, ...atRisk, ...groups.flatMap(({ unprotected }) => unprotected)],
-      site,
-    ),
   ];
   // A guest that is patched today must not come back either, once its entry is deleted.
   const recorded = earlier.kind === 'recorded' ? single : [...single, ...selected, ...declined];
@@ -82,6 +78,7 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
     lines,
     offered: [...groups.map(({ key }) => key), ...recorded.filter((one) => !grouped.has(one)).map(({ guest }) => `${guest.vmid}`)],
     declined: declined.filter(({ isPatchable }) => isPatchable).map(({ guest }) => guest),
+    recipeCandidates: isFirst ? [...selected, ...others] : single,
   };
 }
 
@@ -91,7 +88,7 @@ function chooseKey(guest: GuestFacts, site: SiteFacts): string | number {
   return findNameKey(guest, site) === quoteName(name) && !Object.hasOwn(site.config.guests.patch, name) ? name : vmid;
 }
 
-function formatGuestEntry(key: string | number, { name }: GuestFacts, settings: readonly string[]): string {
+export function formatGuestEntry(key: string | number, { name }: GuestFacts, settings: readonly string[]): string {
   return formatEntry(key, typeof key === 'number' ? [`name: ${quoteName(name)}`, ...settings] : settings);
 }
 
@@ -99,7 +96,7 @@ function commentOn(text: string, profiles: readonly GuestProfile[]): readonly st
   return profiles.length === 0 ? [] : formatComment(`${text}: ${formatShortList(profiles.map(({ guest }) => formatGuestTitle(guest)))}.`);
 }
 
-function addNote(line: string, note: string | undefined): string {
+export function addNote(line: string, note: string | undefined): string {
   return note === undefined ? line : `${line} # ${toSingleLine(note, 200)}`;
 }
 
@@ -120,36 +117,7 @@ function formatUnchangedGuest(guest: GuestFacts, site: SiteFacts): string {
   return addNote(formatGuestEntry(chooseKey(guest, site), guest, settings), 'as before; without this line, its group applies');
 }
 
-/** A key cannot appear twice, so a recipe takes the guest's VMID if a suggested entry has its name. */
-function suggestRecipes(
-  candidates: readonly GuestProfile[],
-  leftOut: readonly GuestProfile[],
-  withEntry: readonly GuestProfile[],
-  site: SiteFacts,
-): readonly string[] {
-  const { config } = site;
-  const lacksUpdate = ({ guest }: GuestProfile): boolean => resolveGuestPatchSettings(config, guest).update === undefined;
-  const own = candidates.filter(lacksUpdate).flatMap((profile) => {
-    const { guest, inside } = profile;
-    const isNameTaken = withEntry.includes(profile) && chooseKey(guest, site) !== guest.vmid;
-    const [recipe, key] = [inside?.recipe, isNameTaken ? guest.vmid : findNameKey(guest, site)];
-    if (recipe === undefined || key === undefined || Object.hasOwn(config.guests.patch, key)) return [];
-    return addNote(
-      formatGuestEntry(key, guest, [...recipe.settings, ...(leftOut.includes(profile) ? ['snapshot: keep'] : [])]),
-      recipe.note,
-    );
-  });
-  const tag = 'tag:community-script';
-  const hasScripts =
-    candidates.some((one) => one.guest.kind === 'lxc' && hasTag(one.guest, 'community-script') && lacksUpdate(one)) &&
-    !Object.keys(config.guests.patch).some((key) => isSameTag(key, tag));
-  const scripts = addNote(formatEntry(tag, ["update: 'recipe:community-scripts'"]), 'runs downloaded scripts as root');
-  const lines = [...own, ...(hasScripts ? [scripts] : [])];
-  if (lines.length === 0) return [];
-  return ['# To update these applications too, uncomment their lines; see docs/applications.md.', ...lines.map((line) => `# ${line}`)];
-}
-
-function findNameKey({ name }: GuestFacts, { cluster }: SiteFacts): string | undefined {
+export function findNameKey({ name }: GuestFacts, { cluster }: SiteFacts): string | undefined {
   const selector = parseGuestSelector(`name:${name}`);
   return selector && valueOrDefault(cluster.guests, []).filter((guest) => guest.name === name).length === 1
     ? formatGuestSelector(selector)

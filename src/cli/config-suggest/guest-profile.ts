@@ -76,7 +76,7 @@ async function readInside(guest: GuestFacts, cluster: ClusterState, runtime: Run
     appliance: system.known ? detectVendorApplianceName(system.value, valueOrDefault(marks, [])) : undefined,
     recipe:
       (system.known ? suggestSystemRecipe(withSnapshot, system.value) : undefined) ??
-      findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0),
+      (await findApplicationRecipe(services, first.docker.known && valueOrDefault(first.docker.value, []).length > 0, hostShell)),
   };
 }
 

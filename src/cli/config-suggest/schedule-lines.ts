@@ -12,20 +12,33 @@ import { formatComment, formatEntry, formatSection } from './yaml-text.ts';
 const preferredHours = [3, 2, 4, 1, 5, 0, 6, 23, 7];
 const assumedBackupHours = 2;
 
-/** Suggests nothing if the owner has already said when runs may happen. */
+export interface WantedSchedules {
+  readonly guests: boolean;
+  readonly backupServers: boolean;
+  readonly nodes: boolean;
+}
+
 export function suggestSchedules(
   { cluster, config, jobs }: SiteFacts,
-  patchesGuests: boolean,
-  backupServers: readonly number[],
+  wanted: WantedSchedules,
+  serverVmids: readonly number[],
 ): readonly string[] {
-  if (['schedule', 'schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]))) return [];
+  const backupServers = wanted.backupServers ? serverVmids : [];
+  if (!wanted.guests && !wanted.nodes && backupServers.length === 0) return [];
+  const nodeScheduleName = (name: string): string => (Object.hasOwn(config.schedules, name) ? `${name}-nodes` : name);
+  if (config.windows.length > 0) {
+    const starts = `schedule: [${config.windows.map(formatWindowStart).join(', ')}]`;
+    const entry = wanted.nodes ? formatEntry('in-window', [starts]) : formatEntry('nightly', [starts, 'stages: [guests, machines]']);
+    return formatSection('schedules', ['# Runs start when your maintenance windows open.', entry]);
+  }
   const windowHours = Math.min(12, Math.max(4, cluster.nodes.length));
   const { hour, isClear } = chooseStartHour(jobs, 1 + windowHours, config.time_zone);
   const [night, opens, closes] = [hour, hour + 1, hour + 1 + windowHours].map((one) => `${`${one % 24}`.padStart(2, '0')}:00`);
   const isFirm = hasHaOnSharedStorage(cluster);
-  const limits = isFirm && !isSetInConfigFile(config, ['upgrade']) ? ['upgrade: security'] : [];
+  // Only the run of the nodes installs the other updates.
+  const limits = isFirm && wanted.nodes && !isSetInConfigFile(config, ['upgrade']) ? ['upgrade: security'] : [];
   // The stage `machines` would bring the owner's other machines along, and the update of a NAS can shut guests down.
-  const joinsNightly = backupServers.length > 0 && patchesGuests && Object.keys(config.machines).length === 0;
+  const joinsNightly = backupServers.length > 0 && wanted.guests && Object.keys(config.machines).length === 0;
   const ownRun = formatEntry('backup-servers', [
     `schedule: [daily ${night?.replace(':00', ':30')}]`,
     `targets: [${backupServers.join(', ')}]`,
@@ -35,18 +48,26 @@ export function suggestSchedules(
     `# Guests get their ${limits.length > 0 ? 'security ' : ''}updates every night, and restart if those need it.`,
     formatEntry('nightly', [`schedule: [daily ${night}]`, joinsNightly ? 'stages: [guests, machines]' : 'stages: [guests]', ...limits]),
   ];
-  const jobList = formatShortList(jobs.map(formatBackupJob));
-  return formatSection('schedules', [
-    ...(jobs.length === 0 ? [] : formatComment(`${isClear ? 'These times avoid' : 'Runs wait for'} your backup jobs: ${jobList}.`)),
-    ...(patchesGuests ? nightly : []),
-    ...(backupServers.length > 0 && !joinsNightly ? [ownRun] : []),
+  const nodeRun = [
     '# This run patches everything, and reboots the nodes that need it.',
     ...(isFirm ? ['# To approve its plan first, or to restart databases only then, see docs/recommended.md.'] : []),
-    formatEntry(isFirm ? 'monthly' : 'weekly', [
+    formatEntry(nodeScheduleName(isFirm ? 'monthly' : 'weekly'), [
       `schedule: [${isFirm ? 'first sunday' : 'sun'} ${opens}]`,
       `windows: [sun ${opens}-${closes}]`,
     ]),
+  ];
+  const jobList = formatShortList(jobs.map(formatBackupJob));
+  return formatSection('schedules', [
+    ...(jobs.length === 0 ? [] : formatComment(`${isClear ? 'These times avoid' : 'Runs wait for'} your backup jobs: ${jobList}.`)),
+    ...(wanted.guests ? nightly : []),
+    ...(backupServers.length > 0 && !joinsNightly ? [ownRun] : []),
+    ...(wanted.nodes ? nodeRun : []),
   ]);
+}
+
+/** A window such as `sat,sun 04:00-08:00` names its days as a schedule does. */
+function formatWindowStart(window: string): string {
+  return JSON.stringify(/^.*?\d\d?:\d\d/.exec(window)?.[0] ?? window);
 }
 
 function hasHaOnSharedStorage(cluster: ClusterState): boolean {

@@ -1,38 +1,31 @@
 /**
- * Builds the output of `proxroll config suggest`. It has only what the configuration lacks, and is meant to be appended: the owner's
- * settings and comments then stay as they are, and their secrets are never printed. A repeated suggestion has only lines for single guests.
+ * Builds what `proxroll setup` appends to the configuration, and what `proxroll config suggest` prints. It has only what the file lacks: the
+ * owner's settings and comments then stay as they are, and their secrets are never printed. A repeated suggestion has only what is new.
  */
-import { formatConfigProblem, parseConfigText } from '../../config/load.ts';
 import { listSelectingKeys } from '../../config/guest-patching.ts';
 import type { Config } from '../../config/schema.ts';
 import { isSetInConfigFile } from '../../config/source.ts';
-import { readBackupJobs } from '../../engine/backup-jobs/backup-jobs.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts, type GuestListRow } from '../../model/guests/guest.ts';
-import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
-import type { BackupJob } from '../../model/guests/backup-job.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
 import type { Finding } from '../../model/run/finding.ts';
-import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
-import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
-import { CommandRefusedError } from '../errors/errors.ts';
-import { staysAtRisk } from './database-rollback-risk.ts';
-import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
-import { readGuestProfiles, type GuestProfile } from './guest-profile.ts';
-import type { SiteFacts } from './snapshot-or-backup.ts';
-import { suggestSchedules } from './schedule-lines.ts';
-import { formatComment, formatSection } from './yaml-text.ts';
-import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
-import { cmd } from '../../model/text/rich-text.ts';
-import { listNewBackupServers, suggestBackupServers } from './backup-server-lines.ts';
-import { findEarlierSuggestions, formatOfferedKeys, suggestionHeading, type EarlierSuggestions } from './earlier-suggestions.ts';
-import { describeUnreadFacts } from './unread-facts.ts';
 import { formatShortList } from '../../model/text/format.ts';
-
-export interface ConfigFileText {
-  readonly file: string;
-  readonly text: string;
-}
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { formatAddition, parseWithAddition, type Paragraph } from './addition.ts';
+import { listNewBackupServers, suggestBackupServers } from './backup-server-lines.ts';
+import { staysAtRisk } from './database-rollback-risk.ts';
+import { formatOfferedKeys, setupHeading, type EarlierSuggestions } from './earlier-suggestions.ts';
+import { isSelected } from './guest-groups.ts';
+import { suggestAllGuests, suggestSingleGuests } from './guest-lines.ts';
+import { readGuestProfiles } from './guest-profile.ts';
+import { listObstacles, suggestAgainstObstacle } from './obstacle-lines.ts';
+import { listApplications, suggestCommentedRecipes, type FoundApplication } from './recipe-lines.ts';
+import { suggestSchedules, type WantedSchedules } from './schedule-lines.ts';
+import { answerKeys, getApplicationKey, hasDeclinedAllGuests, hasSchedule, wasAnswered, type SetupChoices } from './setup-choices.ts';
+import { readJobs, type SiteSurvey } from './site-survey.ts';
+import { describeUnreadFacts } from './unread-facts.ts';
+import { formatComment, formatSection } from './yaml-text.ts';
 
 export interface ConfigSuggestion {
   /** The text to append. It is empty if there is nothing to suggest. */
@@ -45,61 +38,80 @@ export interface ConfigSuggestion {
   readonly guestsAtRisk: readonly GuestFacts[];
 }
 
-type Paragraph = readonly string[];
-
-/** @throws CommandRefusedError if the cluster cannot be read, or the file is written in a way that allows no additions. */
-export async function suggestConfig(runtime: Runtime, existing: ConfigFileText): Promise<ConfigSuggestion> {
-  const { config } = runtime;
-  const cluster = await discoverCluster(runtime);
-  const jobs = await readJobs(cluster, runtime);
-  for (const fact of [cluster.guests, cluster.storages, jobs])
-    if (!fact.known)
-      throw new CommandRefusedError('nothing was suggested, because the cluster cannot be read', fact.why, cmd`proxroll check`);
-  const site: SiteFacts = { cluster, config, jobs: valueOrDefault(jobs, []) };
-  const profiles = await readGuestProfiles(await listGuestUpdateStatuses(runtime, cluster, []), cluster, runtime);
-  const earlier = findEarlierSuggestions(existing.text, config);
-  const { paragraphs: initial, notes } = suggestParagraphs(profiles, site, existing, earlier);
+/**
+ * @param choices - The answers to `proxroll setup`. Without them, everything is suggested, and the recipes are comments.
+ * @throws CommandRefusedError if the file is written in a way that allows no additions.
+ */
+export async function suggestConfig(runtime: Runtime, survey: SiteSurvey, choices?: SetupChoices): Promise<ConfigSuggestion> {
+  const { paragraphs: initial, notes } = suggestParagraphs(survey, choices);
   const paragraphs = [...initial];
   for (;;) {
-    const suggested = parseWithAddition(existing, paragraphs);
+    const suggested = parseWithAddition(survey.existing, paragraphs);
     // What discovery reads depends on the policies.
     const observed = await discoverCluster({ ...runtime, config: suggested });
     const obstacles = listObstacles(observed, suggested);
-    const lines = earlier.kind === 'none' ? suggestAgainstObstacle(obstacles, observed, suggested) : undefined;
+    const lines = survey.earlier.kind === 'none' ? suggestAgainstObstacle(obstacles, observed, suggested) : undefined;
     if (lines === undefined) {
-      const guestsAtRisk = profiles.filter((profile) => staysAtRisk(profile, suggested)).map(({ guest }) => guest);
-      return { addition: formatAddition(paragraphs), notes, obstacles, guestsAtRisk };
+      const guestsAtRisk = survey.profiles.filter((profile) => staysAtRisk(profile, suggested)).map(({ guest }) => guest);
+      return { addition: formatAddition(paragraphs, choices && setupHeading), notes, obstacles, guestsAtRisk };
     }
     paragraphs.push(lines);
   }
 }
 
+export interface GuestOffer extends ReturnType<typeof suggestAllGuests> {
+  /** True if no guest was offered before, so that groups and a nightly schedule are. */
+  readonly isFirst: boolean;
+  readonly servers: readonly GuestFacts[];
+  /** The guests that are patched with this offer, and not without it. */
+  readonly added: readonly GuestFacts[];
+  /** The configuration with the offer's lines. */
+  readonly config: Config;
+  readonly applications: readonly FoundApplication[];
+}
+
+/** @param addsGuests - Without it, the offer only protects the databases that are patched already. */
+export function offerGuests(survey: SiteSurvey, addsGuests: boolean): GuestOffer {
+  const { site, existing } = survey;
+  const earlier: EarlierSuggestions = hasDeclinedAllGuests(survey) ? { kind: 'none' } : survey.earlier;
+  const profiles = survey.profiles.filter(({ guest }) => addsGuests || isSelected(guest, site.config));
+  const servers = addsGuests ? listNewBackupServers(profiles, site.config, earlier) : [];
+  const others = profiles.filter(({ guest }) => !servers.includes(guest));
+  const suggestion = suggestAllGuests(others, site, earlier);
+  const config = parseWithAddition(existing, [formatSection('guests', formatSection('patch', suggestion.lines))]);
+  const added = others.flatMap(({ guest }) => (isSelected(guest, config) && !isSelected(guest, site.config) ? guest : []));
+  const applications = listApplications(others, { ...site, config });
+  return { ...suggestion, isFirst: earlier.kind === 'none', servers, added: [...added, ...servers], config, applications };
+}
+
 function suggestParagraphs(
-  profiles: readonly GuestProfile[],
-  site: SiteFacts,
-  existing: ConfigFileText,
-  earlier: EarlierSuggestions,
+  survey: SiteSurvey,
+  choices: SetupChoices | undefined,
 ): { readonly paragraphs: readonly Paragraph[]; readonly notes: readonly string[] } {
+  const { site, earlier } = survey;
   const { config, cluster } = site;
   const isFirst = earlier.kind === 'none';
-  const servers = listNewBackupServers(profiles, config, earlier);
+  const offer = offerGuests(survey, choices === undefined || (choices.guests ?? !hasDeclinedAllGuests(survey)));
+  const { servers, declined } = offer;
   const serverVmids = servers.map(({ vmid }) => vmid);
-  const machines = suggestBackupServers(servers);
-  const others = profiles.filter(({ guest }) => !servers.includes(guest));
-  const { lines, offered, declined } = suggestAllGuests(others, site, earlier);
-  const guests = formatSection('guests', [...(isFirst ? suggestPolicy(config) : []), ...formatSection('patch', lines)]);
-  const patchesGuests = listSelectingKeys(parseWithAddition(existing, [guests])).length > 0;
-  const schedules = isFirst ? suggestSchedules(site, patchesGuests, serverVmids) : [];
+  const applications = chooseApplications(offer, survey, choices);
+  const lines = [
+    ...offer.lines,
+    ...applications.map(({ line }) => line),
+    ...suggestCommentedRecipes(offer.recipeCandidates, { ...site, config: offer.config }, choices === undefined ? 'all' : 'systems'),
+  ];
+  const patchesGuests = listSelectingKeys(offer.config).length > 0;
   const settings = [
     isFirst ? suggestRestarts(config) : [],
-    isFirst && patchesGuests ? suggestKeptSnapshots(config) : [],
-    guests,
-    machines,
-    schedules,
+    offer.isFirst && patchesGuests ? suggestKeptSnapshots(config) : [],
+    formatSection('guests', [...(isFirst ? suggestPolicy(config) : []), ...formatSection('patch', lines)]),
+    suggestBackupServers(servers),
+    suggestSchedules(site, chooseSchedules(offer, survey, choices), serverVmids),
+    choices?.receivers ?? [],
   ];
   const hasSettings = settings.some(({ length }) => length > 0);
-  const keys = [...offered, ...serverVmids.map(String)];
-  const needsRecord = isFirst ? hasSettings : keys.length > 0;
+  const keys = [...offer.offered, ...serverVmids.map(String), ...(choices === undefined ? [] : listAnswerKeys(offer, survey, choices))];
+  const needsRecord = isFirst ? hasSettings || choices !== undefined : keys.length > 0;
   const unread = describeUnreadFacts(cluster);
   const notes = [...unread];
   if (declined.length > 0)
@@ -109,6 +121,40 @@ function suggestParagraphs(
   if (servers.length > 0 && config.schedules['nightly']?.stages?.includes('machines') === false)
     notes.push('To patch the backup server at night too, add "machines" to schedules.nightly.stages.');
   return { paragraphs: [needsRecord ? formatOfferedKeys(keys) : [], hasSettings ? unread.flatMap(formatComment) : [], ...settings], notes };
+}
+
+export function listNewApplications({ applications }: GuestOffer, survey: SiteSurvey): readonly FoundApplication[] {
+  return applications.filter(({ guest }) => !wasAnswered(getApplicationKey(guest), survey));
+}
+
+function chooseApplications(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices | undefined): readonly FoundApplication[] {
+  if (choices?.applications === 'all') return offer.applications;
+  return choices?.applications === 'new' ? listNewApplications(offer, survey) : [];
+}
+
+/** Without answers, nothing is suggested if the owner has already said when runs may happen. */
+function chooseSchedules(offer: GuestOffer, { site: { config }, earlier }: SiteSurvey, choices: SetupChoices | undefined): WantedSchedules {
+  const patchesGuests = listSelectingKeys(offer.config).length > 0;
+  if (choices === undefined) {
+    const isDecided = ['schedule', 'schedules', 'windows', 'timer'].some((key) => isSetInConfigFile(config, [key]));
+    const isWanted = earlier.kind === 'none' && !isDecided;
+    return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: isWanted };
+  }
+  // Schedules that were there before the first setup are the owner's own, and may keep guests apart on purpose.
+  const isOpen = !hasSchedule(config) || (earlier.kind !== 'none' && offer.isFirst && !Object.hasOwn(config.schedules, 'nightly'));
+  const isWanted = choices.guests === true && isOpen && config.schedule.length === 0;
+  return { guests: isWanted && patchesGuests, backupServers: isWanted, nodes: choices.nodes === true };
+}
+
+function listAnswerKeys(offer: GuestOffer, survey: SiteSurvey, choices: SetupChoices): readonly string[] {
+  const declined = choices.guests === false ? offerGuests(survey, true).added.map(({ vmid }) => `${vmid}`) : [];
+  const keys = [
+    ...(choices.guests === false && listSelectingKeys(survey.site.config).length === 0 ? [answerKeys.guests] : declined),
+    ...(choices.nodes === undefined ? [] : [answerKeys.nodes]),
+    ...(choices.applications === undefined ? [] : offer.applications.map(({ guest }) => getApplicationKey(guest))),
+    ...(choices.receivers === undefined ? [] : [answerKeys.messages]),
+  ];
+  return keys.filter((key) => !wasAnswered(key, survey));
 }
 
 /** Returns the lines below `guests.patch` for those of the listed guests that are not patched yet. */
@@ -124,10 +170,6 @@ export async function suggestGuestLines(
   return suggestSingleGuests(await readGuestProfiles(wanted, cluster, runtime), { cluster, config: runtime.config, jobs });
 }
 
-function readJobs(cluster: ClusterState, runtime: Runtime): Promise<QueryResult<readonly BackupJob[]>> {
-  return cluster.mayHaveBackupJobs === true ? readBackupJobs(cluster, runtime) : Promise.resolve(knownValue([]));
-}
-
 function suggestKeptSnapshots(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['keep_snapshot_days'])) return [];
   return ['# For this long, "proxroll rollback GUEST" can take back an update that has passed its checks.', 'keep_snapshot_days: 3'];
@@ -141,20 +183,4 @@ function suggestRestarts(config: Config): Paragraph {
 function suggestPolicy(config: Config): Paragraph {
   if (isSetInConfigFile(config, ['guests', 'policy', 'all']) || config.guests.policy['all'] !== undefined) return [];
   return ['# Guests that cannot move to another node are shut down while theirs reboots.', 'policy: { all: migrate-or-shutdown }'];
-}
-
-/** The text begins with a line break, because the file may not end with one. */
-function formatAddition(paragraphs: readonly Paragraph[]): string {
-  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
-  return texts.length === 0 ? '' : `\n${[suggestionHeading, ...texts].join('\n\n')}\n`;
-}
-
-function parseWithAddition({ file, text }: ConfigFileText, paragraphs: readonly Paragraph[]): Config {
-  const loaded = parseConfigText(`${text}${formatAddition(paragraphs)}`, file);
-  if ('config' in loaded) return loaded.config;
-  throw new CommandRefusedError(
-    `nothing was suggested, because the lines could not be appended to ${file}`,
-    loaded.problems.slice(0, 1).map(formatConfigProblem).join(''),
-    'write each top-level key at the start of a line of its own, and use no YAML anchors for whole sections',
-  );
 }

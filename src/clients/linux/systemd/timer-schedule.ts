@@ -113,6 +113,11 @@ export async function controlTimer(hostShell: HostShell, action: 'start' | 'stop
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', action, timerUnit));
 }
 
+export async function setTimerEnabled(hostShell: HostShell, isEnabled: boolean): Promise<void> {
+  const verb = isEnabled ? 'enable' : 'disable';
+  await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', verb, '--now', timerUnit));
+}
+
 export async function reloadUnitFiles(hostShell: HostShell): Promise<void> {
   await runCommandOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'daemon-reload'));
 }

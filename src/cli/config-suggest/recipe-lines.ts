@@ -1,0 +1,59 @@
+/** Writes the entries that turn recipes on. The site's configuration must already have the other suggested entries, because a key cannot appear twice. */
+import { resolveGuestPatchSettings } from '../../config/guest-patching.ts';
+import { hasTag, isSameTag } from '../../model/guest-selectors/selector.ts';
+import type { GuestFacts } from '../../model/guests/guest.ts';
+import { isSelected } from './guest-groups.ts';
+import { addNote, findNameKey, formatGuestEntry } from './guest-lines.ts';
+import type { GuestProfile } from './guest-profile.ts';
+import { communityScriptsRecipe, type Application, type RecipeSuggestion } from './recipe-detection.ts';
+import type { SiteFacts } from './snapshot-or-backup.ts';
+import { formatEntry } from './yaml-text.ts';
+
+export interface FoundApplication {
+  readonly guest: GuestFacts;
+  readonly application: Application;
+  readonly line: string;
+}
+
+/** Each guest gets its own line, because an entry for the tag would also enrol the VMs and the unpatched containers that have it. */
+export function listApplications(profiles: readonly GuestProfile[], site: SiteFacts): readonly FoundApplication[] {
+  return profiles.flatMap(({ guest, inside, isPatchable }) => {
+    const recipe = inside?.recipe ?? (isFromCommunityScript(guest) ? communityScriptsRecipe : undefined);
+    if (recipe?.application === undefined || !isPatchable || !isSelected(guest, site.config)) return [];
+    const line = formatRecipeLine(guest, recipe, site);
+    return line === undefined ? [] : [{ guest, application: recipe.application, line }];
+  });
+}
+
+/** @param kinds - `systems` leaves out the applications. */
+export function suggestCommentedRecipes(candidates: readonly GuestProfile[], site: SiteFacts, kinds: 'all' | 'systems'): readonly string[] {
+  const own = candidates.flatMap(({ guest, inside: { recipe } = {} }) =>
+    recipe === undefined || (kinds === 'systems' && recipe.application !== undefined) ? [] : (formatRecipeLine(guest, recipe, site) ?? []),
+  );
+  const tag = 'tag:community-script';
+  const hasScripts =
+    kinds === 'all' &&
+    candidates.some(({ guest }) => isFromCommunityScript(guest) && lacksUpdate(guest, site)) &&
+    !Object.keys(site.config.guests.patch).some((key) => isSameTag(key, tag));
+  const lines = [...own, ...(hasScripts ? [addNote(formatEntry(tag, communityScriptsRecipe.settings), communityScriptsRecipe.note)] : [])];
+  if (lines.length === 0) return [];
+  return ['# To update these applications too, uncomment their lines; see docs/applications.md.', ...lines.map((line) => `# ${line}`)];
+}
+
+function isFromCommunityScript(guest: GuestFacts): boolean {
+  return guest.kind === 'lxc' && hasTag(guest, 'community-script');
+}
+
+function lacksUpdate(guest: GuestFacts, { config }: SiteFacts): boolean {
+  return resolveGuestPatchSettings(config, guest).update === undefined;
+}
+
+/** An entry enrols its guest, so one that is not patched yet gets a snapshot with it. The owner's own `checks` stay. */
+function formatRecipeLine(guest: GuestFacts, { settings, note }: RecipeSuggestion, site: SiteFacts): string | undefined {
+  const { config } = site;
+  const key = [findNameKey(guest, site), guest.vmid].find((one) => one !== undefined && !Object.hasOwn(config.guests.patch, one));
+  if (key === undefined || !lacksUpdate(guest, site)) return undefined;
+  const hasChecks = resolveGuestPatchSettings(config, guest).checks.length > 0;
+  const added = settings.filter((setting) => !(hasChecks && setting.startsWith('checks:')));
+  return addNote(formatGuestEntry(key, guest, [...added, ...(isSelected(guest, config) ? [] : ['snapshot: keep'])]), note);
+}

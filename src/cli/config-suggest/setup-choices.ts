@@ -1,0 +1,50 @@
+/**
+ * Decides which questions of `proxroll setup` a configuration leaves open. A "no" is recorded like any other offer, so that it is asked
+ * only once. Its flag can still turn it into a "yes".
+ */
+import { listSelectingKeys } from '../../config/guest-patching.ts';
+import { listSchedules } from '../../config/schedules.ts';
+import type { Config } from '../../config/schema.ts';
+import type { GuestFacts } from '../../model/guests/guest.ts';
+import type { Paragraph } from './addition.ts';
+import type { SiteSurvey } from './site-survey.ts';
+
+/** An answer is missing if its question is not open. */
+export interface SetupChoices {
+  readonly guests?: boolean | undefined;
+  readonly nodes?: boolean | undefined;
+  readonly applications?: ApplicationChoice | undefined;
+  /** The section `receivers`. It is empty for the mail to root. */
+  readonly receivers?: Paragraph | undefined;
+}
+
+/** `all` includes the applications that an earlier setup has declined. */
+export type ApplicationChoice = 'all' | 'new' | 'none';
+
+export const answerKeys = { guests: '(guests)', nodes: '(nodes)', messages: '(messages)' } as const;
+
+export function getApplicationKey({ vmid }: GuestFacts): string {
+  return `(application-${vmid})`;
+}
+
+export function wasAnswered(key: string, { earlier }: Pick<SiteSurvey, 'earlier'>): boolean {
+  return earlier.kind === 'recorded' && earlier.keys.includes(key);
+}
+
+export function hasDeclinedAllGuests(survey: SiteSurvey): boolean {
+  return wasAnswered(answerKeys.guests, survey) && listSelectingKeys(survey.site.config).length === 0;
+}
+
+export function hasSchedule({ schedule, schedules }: Config): boolean {
+  return schedule.length + Object.keys(schedules).length > 0;
+}
+
+/** The packaged time of the timer does not count, because nobody has chosen it. */
+export function hasNodeSchedule(config: Config, nodes: readonly string[]): boolean {
+  return (
+    hasSchedule(config) &&
+    listSchedules(config).some(({ settings: { targets, stages } = {} }) =>
+      targets === undefined ? (stages?.includes('nodes') ?? true) : targets.some((target) => nodes.includes(target)),
+    )
+  );
+}

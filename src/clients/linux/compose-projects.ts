@@ -1,0 +1,26 @@
+/** Lists the Compose projects that have a running container. Source: the labels in Docker Compose's `pkg/api/labels.go`. */
+import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
+import { nonEmptyLines, rawQuery, type Query } from '../core/query.ts';
+
+export interface ComposeProject {
+  readonly folder: string;
+  /** Its first Compose file. A project that Portainer has started names a file inside Portainer's own container. */
+  readonly file: string;
+}
+
+const format = '{{.Label "com.docker.compose.project.working_dir"}}|{{.Label "com.docker.compose.project.config_files"}}';
+const maxProjects = 100;
+
+/** The folders end up in the configuration, so a project with unusual characters in its path is left out. */
+export const composeProjectsQuery: Query<readonly ComposeProject[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.dpkg, 'docker', 'ps', '--filter', 'label=com.docker.compose.oneoff=False', '--format', format),
+  ({ exitCode, stdout }, _source, fail) => {
+    if (exitCode !== 0) throw fail();
+    const projects = new Map<string, ComposeProject>();
+    for (const line of nonEmptyLines(stdout)) {
+      const [, folder, file] = /^(\/[\w@+. /-]{0,200})\|(\/[\w@+. /-]{1,250})(?:,|$)/.exec(line) ?? [];
+      if (folder !== undefined && file !== undefined && projects.size < maxProjects) projects.set(folder, { folder, file });
+    }
+    return [...projects.values()];
+  },
+);
