@@ -14,12 +14,7 @@ import { findLastRollback, findRestoredSnapshot } from '../../../gates/rollback/
 import { describeUndoneWork } from '../../../gates/rollback/requested-guest-rollback.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isOwnCopy } from '../../../model/records/guest-copy.ts';
-import {
-  getCopyKind,
-  listRollbackCopies,
-  listRollbackSnapshots,
-  type RollbackSnapshot,
-} from '../../../model/records/rollback-snapshots.ts';
+import { listRollbackCopies, listRollbackSnapshots, type RollbackSnapshot } from '../../../model/records/rollback-snapshots.ts';
 import type { SnapshotTask } from '../../../model/copies/snapshot-history.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
@@ -139,11 +134,11 @@ export async function noteOutsideRollbacks(context: RunContext): Promise<void> {
   const found = await storeOutsideRollbacks(context.runtime.ports, context.getClusterState());
   if (found.length === 0) return;
   for (const rollback of found) {
-    const { title: subject, vmid, snapshot, suspects, error } = rollback;
+    const { title: subject, vmid, suspects, error } = rollback;
     // A missing fix or command has opened a problem, which has a message of its own.
     const isProblem = suspects.some((update) => mayBeSecurityFix(update) || update.name === updateCommandName);
     if (suspects.length === 0 || (isProblem && error === undefined)) continue;
-    const event = `it was rolled back to ${getCopyKind(snapshot)} ${snapshot} in Proxmox VE`;
+    const event = 'it was rolled back in Proxmox VE';
     const [headline, advice] =
       error === undefined
         ? [`${event}, so ${describeTakenBackSet(listOutsideRejections(rollback))}`, adviseOnTakenBackUpdates(vmid, suspects)]
