@@ -103,97 +103,97 @@ chmod choice choose chooses chosen chown chrony chronyc cicustom cifs clean clea
 cleanly clear clear-groups cleared clears clevis client client-authentication client-timeout clients clients-since-snapshot
 clipboard clock clocks clocksynchronised clone clones close closed closes closing cloud-init cluster cluster-hold cluster-network
 cluster.fw cluster.held cluster.unready cluster_name clusters cmd cmdline cmp cn cntrltype coalesce code codename codes collation
-collect collection collector.textfile.directory color column combine come comes comm command command-failed command-line
-command-only commandfailederror commandranges commands commandtimeoutsms.file commas common community community-script
-community-scripts compare compared compares compareversions comparing complete complete-handover completed completes completion
-completions component components compose compress concat conditiontimestamp conf config config-files config-names config.image
-config.yaml config_version configs configuration configure configured configuredlinks configuredname configuring confirm confirmed
-confirming conflict conflicting conflicts connect connect-timeout connected connecting connection connections consider considers
-console consoles const consumers-stopped cont contact contain container containers contains content content-dirs
-content-disposition content-type continue continues contradicts contrib control controller convenient convert copied copies copy
-copy-web-certificate copy.checked copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config
-corosync-link corosync-qdevice corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost
-costly could count counted counters counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created
-created-by creates createtxg createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto
-cryptsetup cryptsetup-keys.d crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d
-d93fb3c9c24d451a97cea615ce59c00b da-f daemon daemon-reload daemon.err daemon_old_version daemons daily damage damaged
-dashboard_debug data data-raw data-server database databases datacenter datacenter.cfg datallowconn dataset datastore
-datastore.prune datastores datcollate datcollversion date dates datname day days db db3 dbus dbus-broker dc dcf dd
-deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline deadlines.drain deadlines.guest deadlines.reboot
-deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12 debconf-set-selections debian debian-archive-keyring
-debian-based debian_frontend debug debuglevel decide decide-again decided decides decision decisions declared declined
-decrypt_keyctl deep default default-release defaults defined degraded degraded-pool del delay delayed delete deleted
-deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend dependant dependants dependencies
-dependency depends deploy described describes description despite destroy destroyed destructive detached detail details detected
-determine determined dev device device-roles device-stats devices devmgr df did die diff differ differences different differing
-differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname disable disable-locks
-disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards disconnected disconnects discord
-discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids dismiss dismissal dismissals.json dismissed
-disrupt disruption disrupts dist dist-upgrade distribution distro-info-data dists disturbed dkms dl dm dmar dmesg dnf dnf-refresh
-dnf-streams dnf-upgrade dns do docker docker-compose docs documentation does doing domain done doors doubt doubtful dovecot
-dovecot-core down down-with-dependants downgrade downgraded download download-only downloaded downloading downloads downstream
-downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline drain.no-target drain.refused
-drained draining drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in drop-snapshot dropinpaths dropped
-dropped-drain dropped-hook dry dry-run dsa duckdb due duke dumb dump duplicate durations during dynamic e eacces each earlier
-earlier-run early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384 ecdsa-sha2-nistp521 echo ed25519 edge edit
-edited ef efbig effect efi egg eight eiq eisdir either eject ejects elapse elapsed elif else elsewhere emerg emergency emit
-emptied empty emptying en en-gb enable enabled enabled-runtime enabling encrypted encryption end end-of-support ended ending ends
-enforcing enlarge enoent enotdir enough enrolled ensurepip enter entering enterprise entries entry entrypoint env environ
-environment environments eof eol eol-lts eol-server epoch epochnum eq eqs equals err err-data err-truncated error error-on errors
-es esac essential established estimate estimated estimates esxi etc ether etimes evacuate evacuated evacuating eval even event
-events ever every everything evidence exactly example exceed exceeded exceeds except exclude exclude-dir exclude-path excluded
-excludedpaths excludes excluding exclusion exe exec execcondition execmaincode execmainstarttimestamp execmainstatus execstart
-executable execute executed executes executing exist exists exit exitcode exited expand expands expect expected expects expire
-expired expires explain export exporter exporter-flag exporter_build_info exporters exposes exposure exposure.json ext4
-extendedkeyusage extension extensions external extfile extra extra-time extractconfig f f1 f3 f6 f77379a8490b408bbe5f6940505a777b
-fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-later failed-service failed-starts failed-unchanged
-failed-units failedunits failing fails failsafe failure failures fall fallback fallen falls false far faster fat fault faults fdb
-feature features fedora fell fell-back fence fenced fencing fetch fetch.failed fetched fetching few fewer fewest fi field figures
-file file-server filename files files.has files.left files.log files.pipe files.result filesystem filesystems filetoolargeerror
-fill filled fills filter find findgrubdefaultkernel finding findings findmnt fine fingerprint finish finished finishes finishing
-fired firewall firing firmware firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken
-fixed fixes fixing flag flags flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for
-forbidden forbids force force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot
-foreign.unparsable foresee foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth
-fragmentpath free free-space freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype
-fsys-tarfile fu fulfilled full fully function further further-advice fuse fw g g-s garbage gate gateway gave gb ge generate
-generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given gives giving gks
-glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg
-grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2
-grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent
-guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves
-guest-policy guest-rollback guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays
-guest.unresponsive guestlisterror guestrollback guests guests-after guests-at-risk guests.canaries guests.patch guests.policy
-guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance
-ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped
-ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling
-handover handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted
-hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health
-health_err health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated
-hibernation hidden high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result
-hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
-hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http
-http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified
-identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
-images.filter implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive
-inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
-indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd
-input input-data inrelease insecure inside inspect inspected inspection inst install installation installed installed.find
-installed.includes installed.known installed.value installed_version installedpackagesquery installing installs installtime
-instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret
-interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip
-ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_login is_nested is_running isbookmark iscertain iscsi
-iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued issuer issues it item
-items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
-journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages
-keep-kernel keeping keeps keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log
-kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
-kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length
-kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings keys keyscript keystatus keyusage kib kill killed
-killer killmode kind kmgt kn know known known_hosts knownvalue knows kubernetes-drain kver kvm64 l label labels lack lacks lang
-language languages large large_omap_objects larger largest last last-check last-copy last-start.json last-update lasted lasting
-lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes lead_days lead_node leads least
-leave leaves leaving left left-out left-to-ha leftover leftovers legacy length less let lets level levels lib lib64
+collect collection collector.textfile.directory color column com.docker.compose.oneoff com.docker.compose.project.config_files
+com.docker.compose.project.working_dir combine come comes comm command command-failed command-line command-only commandfailederror
+commandranges commands commandtimeoutsms.file commas common community community-script community-scripts compare compared compares
+compareversions comparing complete complete-handover completed completes completion completions component components compose
+compress concat conditiontimestamp conf config config-files config-names config.image config.yaml config_version configs
+configuration configure configured configuredlinks configuredname configuring confirm confirmed confirming conflict conflicting
+conflicts connect connect-timeout connected connecting connection connections consider considers console consoles const
+consumers-stopped cont contact contain container containers contains content content-dirs content-disposition content-type
+continue continues contradicts contrib control controller convenient convert copied copies copy copy-web-certificate copy.checked
+copy.kept copy.unusable copy_extensions copying cores corosync corosync-cfgtool corosync-config corosync-link corosync-qdevice
+corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly corrupt cost costly could count counted counters
+counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates createtxg
+createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d
+crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
+daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database
+databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates
+datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline
+deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
+debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided
+decides decision decisions declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool
+del delay delayed delete deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend
+dependant dependants dependencies dependency depends deploy described describes description despite destroy destroyed destructive
+detached detail details detected determine determined dev device device-roles device-stats devices devmgr df did die diff differ
+differences different differing differs digest digitalsignature dim dir direct directly directory directory.cfg dirid dirname
+disable disable-locks disable_excludes disabled disables disabling disagree disarm disarmed discard discarded discards
+disconnected disconnects discord discovery discovery_portal disk disk-migration diskfullerror diskless disks diskuuids dismiss
+dismissal dismissals.json dismissed disrupt disruption disrupts dist dist-upgrade distribution distro-info-data dists disturbed
+dkms dl dm dmar dmesg dnf dnf-refresh dnf-streams dnf-upgrade dns do docker docker-compose docs documentation does doing domain
+done doors doubt doubtful dovecot dovecot-core down down-with-dependants downgrade downgraded download download-only downloaded
+downloading downloads downstream downtime dpkg dpkg-deb dpkg-dist dpkg-exec dpkg-query dracut drain drain-given-up drain.deadline
+drain.no-target drain.refused drained draining drains drbd drbdsetup drhd drive driver drivers drop drop-backup drop-in
+drop-snapshot dropinpaths dropped dropped-drain dropped-hook dry dry-run dsa duckdb due duke dumb dump duplicate durations during
+dynamic e eacces each earlier earlier-run early earned ec ec_paramgen_curve ecdsa-sha2-nistp256 ecdsa-sha2-nistp384
+ecdsa-sha2-nistp521 echo ed25519 edge edit edited ef efbig effect efi egg eight eiq eisdir either eject ejects elapse elapsed elif
+else elsewhere emerg emergency emit emptied empty emptying en en-gb enable enabled enabled-runtime enabling encrypted encryption
+end end-of-support ended ending ends enforcing enlarge enoent enotdir enough enrolled ensurepip enter entering enterprise entries
+entry entrypoint env environ environment environments eof eol eol-lts eol-server epoch epochnum eq eqs equals err err-data
+err-truncated error error-on errors es esac essential established estimate estimated estimates esxi etc ether etimes evacuate
+evacuated evacuating eval even event events ever every everything evidence exactly example exceed exceeded exceeds except exclude
+exclude-dir exclude-path excluded excludedpaths excludes excluding exclusion exe exec execcondition execmaincode
+execmainstarttimestamp execmainstatus execstart executable execute executed executes executing exist exists exit exitcode exited
+expand expands expect expected expects expire expired expires explain export exporter exporter-flag exporter_build_info exporters
+exposes exposure exposure.json ext4 extendedkeyusage extension extensions external extfile extra extra-time extractconfig f f1 f3
+f6 f77379a8490b408bbe5f6940505a777b fabrics fact facts fail failback failed failed-elsewhere failed-kernel failed-later
+failed-service failed-starts failed-unchanged failed-units failedunits failing fails failsafe failure failures fall fallback
+fallen falls false far faster fat fault faults fdb feature features fedora fell fell-back fence fenced fencing fetch fetch.failed
+fetched fetching few fewer fewest fi field figures file file-server filename files files.has files.left files.log files.pipe
+files.result filesystem filesystems filetoolargeerror fill filled fills filter find findgrubdefaultkernel finding findings findmnt
+fine fingerprint finish finished finishes finishing fired firewall firing firmware firmwaretimestampmonotonic first first-attempt
+first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags flatmap flock flood folder folders follow
+follow-symlinks followed following follows followsup for forbidden forbids force force-confdef force-confold
+force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee foreseen forgets forgotten forky
+form-data form-string format formerr found found-done four fourth fragmentpath free free-space freebytes freeze freezes fri friday
+from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully function further further-advice
+fuse fw g g-s garbage gate gateway gave gb ge generate generated generates get get-property getchat getent gets getting ghost gi
+gib git give give-up give_up given gives giving gks glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on
+going gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater green grep group groups groups.cfg
+grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard
+guard-off guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status guest-fsfreeze-status
+guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy guest-rollback guest-state guest-stopped
+guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays guest.unresponsive guestlisterror guestrollback guests
+guests-after guests-at-risk guests.canaries guests.patch guests.policy guests.policy.all guests.probed guide.md gzip h h23 ha
+ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed ha-manager ha-move ha-moved ha-off ha-on
+ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended ha.interrupted ha.moved had hademptyplan half
+half-installed halt hamigrate hand hand-over handing handler handling handover handshake hang hangs haos happen happened happening
+happens hard hardware harmless harmless_ceph_checks has hasbooted hasboottool hash hasrestarted hassos have he head header headers
+heading heading.replace headline heal healed healing heals health health_err health_ok health_warn healthchecks healthy held
+held-foreign held-packages held-up help here hex hi hibernated hibernation hidden high history hit hold hold_paths holder holds
+holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed hook.started hooks hookscript hookscripts hop
+host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests
+hostshell hour hours household.yaml how hp hrs hse http http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo
+ibd ice id id_ed25519 id_like id_net_name identified identify identity idle if if-online if-possible iface ifs ifupdown2 ignore
+ignored ignores ignoresigpipe image images images.filter implicit import important imported impossible in in-flight in-progress
+in-the-way in-use inactive inactiveexittimestamp include include-system-site-packages includes incompatible incomplete
+inconsistent index index+1 indexes indextargets indirect info information information_source informational ingrub ingrub.known
+ingrub.value ini init initramfs initrd input input-data inrelease insecure inside inspect inspected inspection inst install
+installation installed installed.find installed.includes installed.known installed.value installed_version installedpackagesquery
+installing installs installtime instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes
+internal internet interpret interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate
+invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_login is_nested is_running
+isbookmark iscertain iscsi iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued
+issuer issues it item items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream
+journalctl journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back
+keep-downloaded-packages keep-kernel keeping keeps keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel
+kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic
+kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels
+kernels.length kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings keys keyscript keystatus keyusage kib
+kill killed killer killmode kind kmgt kn know known known_hosts knownvalue knows kubernetes-drain kver kvm64 l label labels lack
+lacks lang language languages large large_omap_objects larger largest last last-check last-copy last-start.json last-update lasted
+lasting lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes lead_days lead_node
+leads least leave leaves leaving left left-out left-to-ha leftover leftovers legacy length less let lets level levels lib lib64
 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
 limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
 limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linkaddresses
