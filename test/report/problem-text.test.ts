@@ -28,7 +28,7 @@ const cases: readonly (readonly [title: string, Partial<MachineProblem>, headlin
     { kind: 'failure', facts: { ...broken, rollback } },
     'wiki was rolled back and works',
     'none',
-    'proxroll reject PACKAGE VERSION --machine 104',
+    'proxroll reject --machine 104',
   ],
   ['a rolled-back guest in doubt', { kind: 'failure', facts: { rollback, isUnverified: true } }, 'wiki could not be updated', 'none', log],
   ['a stopped guest', { facts: { state: 'stopped' } }, 'wiki is down', 'down', log],

@@ -55,7 +55,7 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   /** True if that copy is a backup which lacks some volumes or paths. */
   readonly isSavePartial?: true;
   /** The copy from before the problem. `snapshot` is its name, unless it is a backup that can only become a new guest. */
-  readonly wayBack?: { readonly atMs: number; readonly snapshot?: string; readonly isNewestBackup?: true };
+  readonly wayBack?: { readonly atMs: number; readonly snapshot?: string };
   readonly missingFix?: MissingFix;
 }
 

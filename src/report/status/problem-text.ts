@@ -167,9 +167,8 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
     if ((facts.rollback?.updateCount ?? 0) < 2)
       return facts.missingFix === undefined ? [{ text: describeLeftOutUpdate(facts) }, ...details] : retrieval;
     const text =
-      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. If you happen to know it, you can exclude it';
-    const suspects = { text: 'to list the suspects, run', command: `proxroll reject --machine ${vmid}` };
-    return [{ text, command: `proxroll reject PACKAGE VERSION --machine ${vmid}` }, ...retrieval, suspects];
+      'it needs nothing from you. Later runs search for the bad package, which may take more rollbacks. To see the suspects, and name it if you know it, run';
+    return [{ text, command: `proxroll reject --machine ${vmid}` }, ...retrieval];
   }
   if (facts.wayBack !== undefined && isWayBackBest(problem)) return [adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
   // A skip has no copies, so a step without a command is the repair that follows a diagnosis.
@@ -253,7 +252,7 @@ function hasNoRepair({ kind, evidence, steps, facts }: MachineProblem): boolean 
 }
 
 /** A guest with one broken service still does its other work, so going back costs more with each day. */
-function adviseWayBack(guest: string, { snapshot, atMs, isNewestBackup }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
+function adviseWayBack(guest: string, { snapshot, atMs }: NonNullable<ProblemFacts['wayBack']>, nowMs: number): AdviceStep {
   const time = formatPastTime(atMs, nowMs);
   const isOld = nowMs - atMs >= lastingMs;
   if (snapshot === undefined)
@@ -265,7 +264,7 @@ function adviseWayBack(guest: string, { snapshot, atMs, isNewestBackup }: NonNul
     };
   return {
     text: `${isOld ? 'try to repair it first. Otherwise, ' : ''}to undo the update and everything else since ${time}, run`,
-    // A backup's name does not fit into a line, and the command asks for it if there is a choice by then.
-    command: String(formatGuestRollbackCommand(isNewestBackup ? { guest } : { guest, snapshot })),
+    // Without the copy's name, the command would be refused after the next update, or take that one back.
+    command: String(formatGuestRollbackCommand({ guest, snapshot })),
   };
 }
