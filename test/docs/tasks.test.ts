@@ -114,8 +114,8 @@ testTask('Patch all containers, with snapshots', {
     const reader = start();
     await reader.follow(1);
     const [plan = ''] = await reader.follow(2);
-    assert.match(plan, /grafana\) 1 package snapshot first/);
-    assert.match(plan, /media\) 1 package no snapshot: .*? backup to usb-backup first/);
+    assert.match(plan, /grafana\) 1 package may restart \(if old code of tzdata is still in use after the upgrade\) snapshot first/);
+    assert.match(plan, /media\) 1 package may restart \([^)]+\) no snapshot: .*? backup to usb-backup first/);
     const { world } = reader;
     const left = world.guests.all.filter(({ inside }) => (inside?.apt.pending.length ?? 0) > 0).map(({ name }) => name);
     assert.deepEqual(left, ['legacy', 'minecraft']);

@@ -4,7 +4,13 @@ import { getVersionKey } from '../../model/packages/suspect-update.ts';
 import { findDamagingTurn, type MachineRecord } from '../../model/records/machine-record.ts';
 import { listRemainingCauses } from '../../model/run/event.ts';
 import type { RunState } from '../journal/run-state.ts';
-import { findMachinePlan, hasCommandOfTurnFailed, listSuspectedUpdates } from '../turns/turn-updates.ts';
+import {
+  findInstallFailure,
+  findMachinePlan,
+  hasCommandOfTurnFailed,
+  listSuspectedUpdates,
+  listTurnUpdates,
+} from '../turns/turn-updates.ts';
 import { judgeTurn } from '../outcome/turn-result.ts';
 import { wasRolledBack } from '../turns/machine-changes.ts';
 import { findDoubt } from '../turns/remaining-work.ts';
@@ -35,12 +41,18 @@ export function withHarmfulUpdate(record: MachineRecord, harmful: Omit<HarmfulUp
 /** Returns those of the versions with which each machine of the run has passed its verification. */
 export function listPasses(versions: readonly string[], state: RunState): Map<string, readonly string[]> {
   const passes = new Map<string, readonly string[]>();
+  const hasInstallationFailed = (state.plan?.machines ?? []).some(
+    (turn) =>
+      findInstallFailure(turn, state, undefined) !== undefined &&
+      listTurnUpdates(turn).some((one) => versions.includes(getVersionKey(one))),
+  );
   for (const turn of state.plan?.machines ?? []) {
     const shared = listSuspectedUpdates(turn, state)
       .map(getVersionKey)
       .filter((version) => versions.includes(version));
-    // A machine whose restart is still due has passed with the old code.
-    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || hasLeftRestart(turn.node, state)) continue;
+    // A machine whose restart is still due has passed with the old code, which shows only that the versions can be installed.
+    const isUntried = !hasInstallationFailed && hasLeftRestart(turn.node, state);
+    if (shared.length === 0 || findDoubt(turn.node, state) !== undefined || isUntried) continue;
     if (['verified', 'work-left', 'failed'].includes(judgeTurn(turn.node, state) ?? '')) passes.set(turn.node, shared);
   }
   return passes;
