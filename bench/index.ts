@@ -18,11 +18,12 @@ import { referenceSiteBenchmark } from './sites.ts';
 import { startupBenchmark } from './start.ts';
 import { sweepBenchmark } from './sweep.ts';
 import { updateOverviewBenchmark } from './updates.ts';
-import { yearBenchmark } from './year.ts';
+import { adviceBenchmark, yearBenchmark } from './year.ts';
 
 export const allBenchmarks: readonly Benchmark[] = [
   referenceSiteBenchmark,
   yearBenchmark,
+  adviceBenchmark,
   kernelLinesBenchmark,
   settingsBenchmark,
   bootBenchmark,

@@ -238,8 +238,13 @@ export class SimulatedProgram {
   }
 
   /** Runs one process on the caller's ports. The caller drives the clock and plays systemd. */
-  runProcess(argv: readonly string[], ports: Ports, print: (text: string) => void): Promise<ExitCode> {
-    return this.#program(argv, ports, { out: print, err: print, caller: this.startedByTimer ? 'the timer' : this.caller });
+  runProcess(
+    argv: readonly string[],
+    ports: Ports,
+    print: (text: string) => void,
+    person?: Partial<InteractiveTerminal>,
+  ): Promise<ExitCode> {
+    return this.#program(argv, ports, { out: print, err: print, caller: this.startedByTimer ? 'the timer' : this.caller }, person);
   }
 
   /** Performs a page action as a user with this Proxmox VE ACL, in the way that the root helper's unit would. */

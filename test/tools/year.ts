@@ -8,11 +8,11 @@ import { formatLocalTime, withSiteTimeZone } from '../year/local-time.ts';
 import type { ReceivedMessage } from '../year/observations.ts';
 import { simulateDays } from '../year/simulate.ts';
 import { yearSiteNames } from '../year/sites.ts';
-import { judgeYear } from '../year/targets.ts';
+import { judgeAdvice, judgeYear } from '../year/targets.ts';
 import { parseToolArgs, runIfEntryPoint, ToolUsageError } from './tool-cli.ts';
 import { openYearSite, withSuggestedConfig } from '../year/suggested-site.ts';
 
-const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--healthy] [--suggested] [--list] [--diary FILE] [--mails FILE]
+const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [--only NAME] [--healthy] [--suggested] [--literal] [--list] [--diary FILE] [--mails FILE]
   SITE          one of ${yearSiteNames.join(', ')}
   --seed N      draw the events from this seed instead of 1
   --from DAY    install proxroll on this day instead of day 0
@@ -20,6 +20,7 @@ const usage = `usage: npm run year -- SITE [--seed N] [--from DAY] [--days N] [-
   --only NAME   keep only the events of this kind; may be repeated
   --healthy     let updates arrive, but no event happen
   --suggested   use the output of proxroll config suggest, on a home site
+  --literal     let the owner type what the messages say, and judge that advice
   --list        print the events with their days, and simulate nothing
   --diary FILE  write every event, message, service log and status to FILE
   --mails FILE  write only the messages to FILE, as the owner reads them
@@ -36,10 +37,11 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
     healthy: { type: 'boolean' },
     only: { ...text, multiple: true },
     suggested: { type: 'boolean' },
+    literal: { type: 'boolean' },
     list: { type: 'boolean' },
   } as const;
   const { values, positionals } = parseToolArgs(args, { options, allowPositionals: true }, usage);
-  const { diary, mails } = values;
+  const { diary, mails, literal: isOwnerLiteral = false } = values;
   const only = values.healthy === true ? [] : values.only;
   const name = yearSiteNames.find((other) => other === positionals.join(' '));
   const seed = parseCount(values.seed ?? '1');
@@ -58,10 +60,10 @@ async function runYear(args: readonly string[]): Promise<0 | 1> {
   }
   if (diary !== undefined) writeFileSync(diary, '');
   const writeDiary = diary === undefined ? undefined : (entry: string) => appendFileSync(diary, entry);
-  const seen = await simulateDays({ site, seed, events, firstDay, days, writeDiary });
+  const seen = await simulateDays({ site, seed, events, firstDay, days, isOwnerLiteral, writeDiary });
   return withSiteTimeZone<0 | 1>(() => {
     if (mails !== undefined) writeFileSync(mails, seen.messages.map(formatMail).join('\n'));
-    const figures = judgeYear(seen);
+    const figures = isOwnerLiteral ? judgeAdvice(seen) : judgeYear(seen);
     const evidence = formatEvidence(figures, events);
     console.log([...evidence, formatMeasurements(toYearMeasurements(name, figures))].join('\n'));
     return evidence.length === 0 ? 0 : 1;

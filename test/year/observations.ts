@@ -106,6 +106,25 @@ export interface StatusReading extends Occurrence {
   readonly warnsOf: readonly string[];
 }
 
+/** A command that the literal owner has typed. `untilMs` is the end of the run that it has started. */
+export interface TypedCommand extends Required<Occurrence> {
+  /** The subject of its message. */
+  readonly subject: string;
+  /** The machines that its advice is about. */
+  readonly machines: readonly string[];
+  /** Those of them that `status` named just before. */
+  readonly troubled: readonly string[];
+  /** True if the problem still had a cause that no command of proxroll can end. */
+  readonly awaitsRepair: boolean;
+  readonly exit: number | 'killed';
+  readonly output: string;
+  readonly rebooted: readonly string[];
+  /** The guests that are stopped or have a failed unit afterwards. */
+  readonly down: readonly string[];
+  readonly isStillPaused: boolean;
+  readonly isApprovalOutdated: boolean;
+}
+
 export class Observations {
   endMs = 0;
   readonly conditions: Condition[] = [];
@@ -116,6 +135,7 @@ export class Observations {
   readonly runsDuringBackup = new Set<string>();
   readonly statuses: StatusReading[] = [];
   readonly actions: (Occurrence & { readonly isNeeded: boolean })[] = [];
+  readonly typedCommands: TypedCommand[] = [];
   readonly rollbacks: (Occurrence & { readonly machine: string; readonly wasHealthy: boolean })[] = [];
   readonly needlessLosses: Occurrence[] = [];
   readonly keptSnapshots = new Set<string>();

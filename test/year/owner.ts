@@ -16,6 +16,7 @@ export class Owner {
   readonly repairs: ((pause: Occurrence) => Promise<void>)[] = [];
   /** The guests that the owner restores if they are broken, each with the version that they then blame. */
   readonly restorable = new Map<SimGuest, { readonly name: string; readonly version: string }>();
+  #hasRoutine = false;
   #absences = 0;
   #reasonsNotToApprove = 0;
   /** The day from which the owner means to approve a plan. */
@@ -30,8 +31,12 @@ export class Owner {
     private readonly seen: Observations,
     private readonly seed: number,
     private readonly note: (text: string) => void,
-  ) {
-    repeatDaily(program.clock, '09:00', (day) => void this.#beginDay(day));
+  ) {}
+
+  /** Without this, the owner only makes the repairs that end the events. */
+  beginRoutine(): void {
+    this.#hasRoutine = true;
+    repeatDaily(this.program.clock, '09:00', (day) => void this.#beginDay(day));
   }
 
   goAway(): () => void {
@@ -47,7 +52,7 @@ export class Owner {
   /** Only damage to a node, or a risk to data, needs a person. For any other pause, a retry or a skip would have done. A second pause is cancelled. */
   async answerPause(): Promise<void> {
     const pause = this.recorder.findPauseForPerson();
-    if (pause === undefined) return;
+    if (pause === undefined || !this.#hasRoutine) return;
     for (const repair of this.repairs) await repair(pause);
     const isNeeded = this.seen.conditions.some((condition) => condition.needsPerson === true && holdsAt(condition, pause.atMs));
     this.seen.actions.push({ atMs: pause.atMs, text: `answers the pause ${pause.text}`, isNeeded });

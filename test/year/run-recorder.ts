@@ -203,7 +203,7 @@ export class RunRecorder {
       stuck: false,
       requests,
       handovers: [],
-      admission: { isTimer: true, isConfirmed: false, approvals },
+      admission: { isTimer: processes[0]?.isStartedByTimer === true, isConfirmed: false, approvals },
       config: configSchema.parse(config),
       printed: `${output}${text}`,
       onDisk: { by: ownNode, text },

@@ -5,6 +5,7 @@ import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { startBackupJob } from './backup-job.ts';
 import { formatEvent, getEventKind, type CalendarEvent } from './calendar.ts';
 import { Life } from './life.ts';
+import { LiteralOwner } from './literal-owner.ts';
 import { dayMs, formatLocalTime, hourMs, repeatDaily, toInstantMs, withSiteTimeZone } from './local-time.ts';
 import { Observations } from './observations.ts';
 import { Owner } from './owner.ts';
@@ -27,6 +28,8 @@ export interface YearOptions {
   /** proxroll is installed on this day. Earlier events that still last begin on it. */
   readonly firstDay: number;
   readonly days: number;
+  /** True if the owner knows nothing, and types what the messages say. */
+  readonly isOwnerLiteral?: boolean | undefined;
   /** Receives each event, message and output as it happens. */
   readonly writeDiary?: ((entry: string) => void) | undefined;
 }
@@ -65,7 +68,8 @@ function canDeliver({ conditions }: Observations): boolean {
   return !conditions.some(({ preventsMessages, untilMs }) => preventsMessages === true && untilMs === Infinity);
 }
 
-function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, program: SimulatedProgram, seen: Observations): void {
+function startSite(options: YearOptions, program: SimulatedProgram, seen: Observations): void {
+  const { site, seed, events, firstDay, isOwnerLiteral = false, writeDiary } = options;
   const { world, clock } = program;
   const note = (text: string): void => writeDiary?.(`${formatLocalTime(clock.now())}  ${text.trimEnd().replaceAll(/\n+/g, '\n    ')}\n`);
   const recordError = (text: string): void => {
@@ -82,7 +86,10 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
   };
   const systemd = new SimSystemd(program);
   const recorder = new RunRecorder(program, seen);
-  const life = new Life(site, program, new Owner(program, systemd, recorder, seen, seed, note), seen, note);
+  const owner = new Owner(program, systemd, recorder, seen, seed, note);
+  const literalOwner = isOwnerLiteral ? new LiteralOwner(program, systemd, recorder, owner, seen, seed, note) : undefined;
+  if (!isOwnerLiteral) owner.beginRoutine();
+  const life = new Life(site, program, owner, seen, note);
   const sampler = new WorldSampler(life, seen);
   const keptSnapshots = new KeptSnapshotJudge(life, seen);
   watchUnsavedRollbacks(world, site.backupJob.storage, seen);
@@ -92,6 +99,7 @@ function startSite({ site, seed, events, firstDay, writeDiary }: YearOptions, pr
     if (!canDeliver(seen)) return;
     const message = toReceivedMessage(notification, world);
     seen.messages.push(message);
+    literalOwner?.receive(message);
     keptSnapshots.judgeMessage(message.text);
     note(`message (${message.kind}, ${message.severity}): ${message.mail}`);
   };

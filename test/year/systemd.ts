@@ -3,7 +3,7 @@ import { createSimNet } from '../../sim/runtime/net.ts';
 import { createSimShell, type ShellHooks } from '../../sim/runtime/shell.ts';
 import { hangForever } from '../../sim/runtime/store.ts';
 import type { Ports } from '../../src/ports/ports.ts';
-import type { SimulatedProgram } from '../cli/simulated-program.ts';
+import type { InteractiveTerminal, SimulatedProgram } from '../cli/simulated-program.ts';
 import { getDayNumber, minuteMs, repeatDaily, toInstantMs } from './local-time.ts';
 import { listDays, readSiteSchedules, type SiteSchedule } from './schedules.ts';
 
@@ -87,7 +87,7 @@ export class SimSystemd {
   }
 
   /** Runs `proxroll` with these arguments. The process dies with its node. */
-  async run(argv: readonly string[], isStartedByTimer = false): Promise<ProcessResult> {
+  async run(argv: readonly string[], isStartedByTimer = false, person?: Partial<InteractiveTerminal>): Promise<ProcessResult> {
     const { world, clock, disk, http } = this.#program;
     const node = world.node(ownNode);
     if (!node.alive) return { exit: 'killed', output: '' };
@@ -112,7 +112,7 @@ export class SimSystemd {
     const ports: Ports = { shell, store, http, net: createSimNet(world), random: world.random, clock: processClock };
     let output = '';
     this.#program.startedByTimer = isStartedByTimer;
-    const exit = await Promise.race([this.#program.runProcess(argv, ports, (text) => (output += text)), killed]);
+    const exit = await Promise.race([this.#program.runProcess(argv, ports, (text) => (output += text), person), killed]);
     this.onProcessEnd(argv, { exit, output });
     kill();
     if (disk.files.delete('lost-start')) this.#armQueueTimer(0);

@@ -1,4 +1,6 @@
 /** Turns the observations of a year into figures, each with its target and the evidence of a miss. */
+import { isView } from './advice-reading.ts';
+import { countCommandsOfProblems, listMisleadingCommands, listRefusedCommands, listUnhelpfulLinks } from './advice-rules.ts';
 import { countMissedWindows, describeExposure, listOverdueFixes, measureFixDays } from './fix-rules.ts';
 import { dayMs, formatLocalTime, getDayNumber, isSunday, toInstantMs } from './local-time.ts';
 import { listNoise, listOutdatedWarnings, listPromisedStarts, listRoutineMessages, listUnreportedProblems } from './message-rules.ts';
@@ -69,6 +71,20 @@ export function judgeYear(seen: Observations): readonly YearFigure[] {
       getLongestExposureDays(seen, (machine) => !isNode(machine)),
     ),
     report("days until a node's fix is in use, counting all", getLongestExposureDays(seen, isNode)),
+  ];
+}
+
+/** Judges a year with the literal owner. Their runs would hide late fixes and cause messages, so most other targets do not apply. */
+export function judgeAdvice(seen: Observations): readonly YearFigure[] {
+  return [
+    forbid('advised commands that are refused', listRefusedCommands(seen)),
+    forbid('advised commands that do something else', listMisleadingCommands(seen)),
+    limitWorst('commands until a problem ends', countCommandsOfProblems(seen), 3),
+    forbid('links that do not explain their problem', listUnhelpfulLinks(seen)),
+    forbid('broken invariants', seen.brokenInvariants),
+    forbid('internal errors', seen.errors),
+    report('typed commands', seen.typedCommands.length),
+    report('typed commands that are no views', seen.typedCommands.filter(({ text }) => !isView(text)).length),
   ];
 }
 
