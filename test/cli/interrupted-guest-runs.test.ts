@@ -159,11 +159,11 @@ test('a pause ends HA maintenance if a name server is stuck in it, although that
   assert.doesNotMatch((await program.calls(['changes'])).out, /maintenance/);
 });
 
-test('the advice to try a failed guest again keeps the targets', async () => {
+test('the advice to try a failed guest again names only that guest', async () => {
   const program = await createProgram({ guests: { 201: container('app', 'pve2') } }, { guests: { patch: { app: true } } });
   program.onRunEvent = (event) => {
     if (event.type === 'plan.made') program.world.guest(201).lock = 'backup';
   };
   await program.runs(['run', '--service', 'app']);
-  assert.match((await program.calls(['status', '--verbose'])).out, /once that is resolved:\s+proxroll run app$/m);
+  assert.match((await program.calls(['status', '--verbose'])).out, /once that is resolved:\s+proxroll run 201$/m);
 });
