@@ -6,7 +6,7 @@ import type { SimCommandResult } from '../hosts/process-types.ts';
 import { hangForever } from '../runtime/store.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 import { simulateAptGet } from './packages/apt-get.ts';
-import { simulateApk } from './packages/apk.ts';
+import { simulateApk, simulatePidof } from './packages/apk.ts';
 import { simulateAptCache } from './packages/apt-cache.ts';
 import { simulateAptConfig } from './packages/apt-config.ts';
 import { simulateAptMark } from './packages/apt-mark.ts';
@@ -149,6 +149,7 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
   'proxmox-backup-debug': simulateProxmoxBackupDebug,
   'proxmox-backup-manager': simulateProxmoxBackupManager,
   'proxmox-boot-tool': simulateProxmoxBootTool,
+  pidof: simulatePidof,
   ps: simulatePs,
   'pve-firewall': simulatePveFirewall,
   pvecm: simulatePvecm,

@@ -47,6 +47,14 @@ export function printChangeTimes(process: SimProcess): number {
   return 0;
 }
 
+/** Only a process that holds the package manager's lock is known by its name. */
+export function simulatePidof(process: SimProcess): number {
+  const holder = process.node.apt.lockedBy;
+  if (holder === undefined || holder.program !== process.argv[1]) return 1;
+  process.out(`${holder.pid}`);
+  return 0;
+}
+
 export function simulateApk(process: SimProcess): number | Promise<number> {
   const { argv, node, world } = process;
   const ended = (): number => {
@@ -54,6 +62,11 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
     process.out(`${errors === 0 ? 'OK: ' : `${errors} error; `}20 MiB in ${node.apt.installed.size} packages`);
     return errors === 0 ? 0 : 1;
   };
+  if (node.apt.lockedBy !== undefined && !argv.includes('-s') && !argv.includes('list'))
+    return process.fail(
+      99,
+      ...['Unable to lock database', 'Failed to open apk database'].map((text) => `ERROR: ${text}: Resource temporarily unavailable`),
+    );
   if (argv.includes('update')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? ended() : 143));
   if (argv.includes('list')) {
     for (const [name, version] of node.apt.installed) process.out(`${name}-${toApkVersion(version)} x86_64 {${name}} (MIT) [installed]`);

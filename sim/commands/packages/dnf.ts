@@ -6,6 +6,10 @@ import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDnf(process: SimProcess): number | Promise<number> {
   const { argv, world } = process;
+  // A lock is reported as dnf 4.14 does it.
+  const holder = process.node.apt.lockedBy;
+  if (holder !== undefined && argv.includes('--setopt=exit_on_lock=1'))
+    return process.fail(200, `metadata already locked by ${holder.pid}`, `  The application with PID ${holder.pid} is: ${holder.program}`);
   if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
   if (argv.includes('updateinfo')) return printAdvisories(process);
   if (argv.includes('repoquery') && argv.includes('filesystem')) return printBaseRepository(process);

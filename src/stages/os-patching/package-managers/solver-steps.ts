@@ -20,20 +20,31 @@ import { createPauseOnTimeoutHandler, type MachineStepHandler } from '../../../e
 import { unwrapQueryResultOrThrow } from '../../../engine/errors/transient-errors.ts';
 import { saveProgramLog } from '../../../engine/stored-runs/program-logs.ts';
 import { prepareInstallation, reportRejectedInstalls } from '../../debian/rejected-installs.ts';
-import { buildMachineLogFileName, buildJobStillRunningResult } from '../../debian/systemd-job.ts';
+import { buildMachineLogFileName, buildJobStillRunningResult, buildPackageLockRetryResult } from '../../debian/systemd-job.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import type { InstalledVersion } from '../../../model/rejected-versions/rejected-installs.ts';
 import { admitChangedPackages } from '../../debian/upgrade.ts';
 import { replaceWithheldChanges } from '../../../model/packages/withheld.ts';
 import { buildUpgradeSuccess } from '../../debian/verify-upgrade.ts';
 import { formatRunFileLocation } from '../../../model/run/run-files.ts';
+import { findLockHolder } from '../clients/lock-holder.ts';
 import { withStepTraits } from './driver.ts';
 import { buildUpgradeRequest } from './solver-withholding.ts';
 import { readPendingNonAptPackages, type SolverPackageManager } from './solver.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
 import { adviseOnEndedRelease } from '../../../engine/inventory/ended-release.ts';
 
-export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, refreshArgv }: SolverPackageManager): MachineStepHandler {
+/** Unlike apt, these programs do not wait for a lock. The delay lets another upgrade end before the attempts are used up. */
+const lockRetryMs = 3 * 60_000;
+
+async function checkForLock(system: SolverPackageManager, log: string, node: string, context: RunContext) {
+  if (!system.lockedPattern.test(log)) return undefined;
+  const holder = await findLockHolder(system.name, log, getHostShell(context, node));
+  return { ...buildPackageLockRetryResult(system.name, node, holder), afterMs: lockRetryMs };
+}
+
+export function createNonAptRefreshHandler(system: SolverPackageManager): MachineStepHandler {
+  const { name: tool, jobs, refreshArgv } = system;
   return withStepTraits(
     { ...propertiesByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
@@ -46,7 +57,8 @@ export function createNonAptRefreshHandler({ name: tool, jobs, lockedPattern, re
         if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
-        if (lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
+        const lock = await checkForLock(system, job.log, node, context);
+        if (lock !== undefined) return lock;
         const upgrade = await adviseOnEndedRelease(hostShell, job.log, context.runtime.ports);
         throw new PauseError('refresh.failed', {
           headline: `${refreshArgv.join(' ')} failed on ${node}`,
@@ -72,7 +84,7 @@ function omitUnchangedPackages(changes: readonly PackageChange[], installed: rea
 }
 
 export function createNonAptUpgradeHandler(system: SolverPackageManager): MachineStepHandler {
-  const { name: tool, jobs, lockedPattern, installedQuery } = system;
+  const { name: tool, jobs, installedQuery } = system;
   const readPending = async ({ node, set = emptyPackageSet }: MachineStep, context: RunContext) => {
     return unwrapQueryResultOrThrow(await readPendingNonAptPackages(system, set, getHostShell(context, node)));
   };
@@ -120,7 +132,8 @@ export function createNonAptUpgradeHandler(system: SolverPackageManager): Machin
         const isUntouched = remaining.length === wanted.length;
         if (job.kind === 'absent')
           return { yes: false, evidence: `not installed: ${remaining.join(', ')}`, again: true, hadNoEffect: isUntouched };
-        if (job.kind === 'failed' && lockedPattern.test(job.log)) return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
+        const lock = job.kind === 'failed' ? await checkForLock(system, job.log, node, context) : undefined;
+        if (lock !== undefined) return isUntouched ? { ...lock, timeoutCode: 'check.blocked' } : lock;
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           headline: `${tool} did not install ${remaining.join(', ')} on ${node}`,

@@ -86,7 +86,7 @@ test('ignores the module streams that dnf enables, and refuses a heading that it
 });
 
 test('names no version to dnf, because that would override priorities', () => {
-  assert.deepEqual(dnfUpgradeArgv({}), ['dnf', '-y', 'upgrade']);
+  assert.deepEqual(dnfUpgradeArgv({}), ['dnf', '-y', '--setopt=exit_on_lock=1', 'upgrade']);
   assert.deepEqual(dnfUpgradeArgv({ ignored: ['zlib'], chosen: ['expat'] }), [
     'dnf',
     '-y',

@@ -9,13 +9,14 @@ import { PauseError, type PauseCode } from '../../../../model/run/pause.ts';
 import { propertiesByStepKind } from '../../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../../engine/context/run-context.ts';
-import { createPauseOnTimeoutHandler } from '../../../../engine/context/step-handler.ts';
+import { createPauseOnTimeoutHandler, type StepProbeResult } from '../../../../engine/context/step-handler.ts';
 import { createPackageCleanUpHandler } from '../../../debian/unused-kernels-and-packages/clean-up.ts';
 import { createAptRefreshHandler } from '../../../debian/refresh-and-download.ts';
 import { createAptUpgradeHandler } from '../../../debian/upgrade.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,
+  buildPackageLockRetryResult,
   buildPackageLockWaitResult,
   startSystemdJob,
   buildJobStillRunningResult,
@@ -62,6 +63,14 @@ export const refreshMachinePackageListsHandler = withStepTraits(
   ),
 );
 
+/** Waiting for another process that is at work, such as unattended-upgrades, does not count as a failed attempt. */
+async function waitForBusyDpkg(node: string, context: RunContext): Promise<StepProbeResult | undefined> {
+  const audit = await runQuery(getHostShell(context, node), dpkgAuditQuery);
+  if (!wasDpkgBusyDuringAudit(audit)) return undefined;
+  const holder = `another process that is installing ${listPackagesInDpkgAudit(audit).join(', ')}`;
+  return { ...buildPackageLockWaitResult('dpkg', node, holder), afterMs: 60_000 };
+}
+
 /** Downloads the packages before anything changes. Failures are retried, because a mirror may be down for a moment. */
 export const downloadMachinePackagesHandler = withStepTraits(
   { ...propertiesByStepKind.fetch, awaited: 'the packages to download' },
@@ -76,19 +85,12 @@ export const downloadMachinePackagesHandler = withStepTraits(
       const [hostShell, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
       if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
-      if (job.kind === 'absent') {
-        // Waiting for another process, such as unattended-upgrades, does not count as a failed attempt.
-        const audit = await runQuery(hostShell, dpkgAuditQuery);
-        if (wasDpkgBusyDuringAudit(audit))
-          return {
-            ...buildPackageLockWaitResult('dpkg', node, `another process that is installing ${listPackagesInDpkgAudit(audit).join(', ')}`),
-            afterMs: 60_000,
-          };
-        return { yes: false, evidence: `${unit} is not running on ${node}`, again: true };
-      }
-      await removeSystemdJob(hostShell, unit, job.kind);
+      if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
-      if (job.failure.kind === 'locked') return { ...buildPackageLockWaitResult('apt', node, job.failure.by), afterMs: 60_000 };
+      if (job.kind === 'absent')
+        return (await waitForBusyDpkg(node, context)) ?? { yes: false, evidence: `${unit} is not running on ${node}`, again: true };
+      if (job.failure.kind === 'locked')
+        return (await waitForBusyDpkg(node, context)) ?? buildPackageLockRetryResult('apt', node, job.failure.by);
       return { yes: false, evidence: job.cause, again: true, afterMs: 60_000 };
     },
     onTimeout: createPauseOnTimeoutHandler(
@@ -113,7 +115,10 @@ export const upgradeMachineHandler = withStepTraits(propertiesByStepKind.upgrade
   run: (step, memo, context) => aptUpgradeHandler.run(withPackageSet(step), memo, context),
   probe: async (step, memo, context) => {
     try {
-      return await aptUpgradeHandler.probe(withPackageSet(step), memo, context);
+      const result = await aptUpgradeHandler.probe(withPackageSet(step), memo, context);
+      // An attempt that has met a lock has its own reason, and leaves nothing to roll back.
+      const isBlocked = 'again' in result && result.reason !== undefined && (await isUntouched(step, context));
+      return isBlocked ? { ...result, timeoutCode: 'check.blocked' } : result;
     } catch (error) {
       if (!(error instanceof PauseError) || !aptFailureCodes.includes(error.code) || !(await isUntouched(step, context))) throw error;
       throw new PauseError('check.blocked', error.draft);

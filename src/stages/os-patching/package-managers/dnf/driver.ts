@@ -27,7 +27,7 @@ export const dnfDriver: PackageManagerDriver = createSolverDriver({
   // The list comes from needs_restarting.py in dnf-plugins-core.
   restartPackagePattern: /^(kernel(-core|-rt)?|glibc|linux-firmware|systemd|dbus(-broker|-daemon)?|microcode_ctl)$/,
   isConfinedBySelinux: true,
-  lockedPattern: /Waiting for process with pid/,
+  lockedPattern: / already locked by \d|Failed to obtain rpm transaction lock/,
   jobs: systemdJobRunner,
   needsSystemd: true,
   refreshArgv: dnfRefreshArgv(),

@@ -30,12 +30,15 @@ export interface DnfTransaction {
   readonly skipped: readonly string[];
 }
 
+/** Without this option, dnf 4 waits for a lock forever, and does not say who holds it. */
+const exitOnLock = '--setopt=exit_on_lock=1';
+
 export function dnfRefreshArgv(): Argv {
-  return ['dnf', '-q', 'makecache', '--refresh'];
+  return ['dnf', '-q', exitOnLock, 'makecache', '--refresh'];
 }
 
 export function dnfUpgradeArgv(request: UpgradeRequest): Argv {
-  return ['dnf', '-y', ...buildUpgradeArguments(request)];
+  return ['dnf', '-y', exitOnLock, ...buildUpgradeArguments(request)];
 }
 
 export function dnfUpgradeSimulationQuery(request: UpgradeRequest): Query<DnfTransaction> {
