@@ -178,9 +178,10 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
   // A command that discards data is shown only together with its alternatives.
   if (kind !== 'copy' && first.some(({ command = '' }) => isDestructiveCommand(command)))
     return [{ text: 'to see what to do, run', command: showAll }];
-  if (kind === 'doubt' && facts.wayBack !== undefined && mayGoingBackHelp(problem))
-    return [...first, adviseWayBack(`${vmid}`, facts.wayBack, nowMs)];
-  return first;
+  if (kind !== 'doubt' || facts.wayBack === undefined || !mayGoingBackHelp(problem)) return first;
+  const wayBack = adviseWayBack(`${vmid}`, facts.wayBack, nowMs);
+  const accepting = { text: 'to accept it as it is, run', command: `proxroll dismiss ${vmid}` };
+  return [{ ...wayBack, text: `check that it works. If it does not, ${wayBack.text}` }, accepting];
 }
 
 /** A guest that its owner has stopped comes back by itself only if it had ignored proxroll's shutdown. */

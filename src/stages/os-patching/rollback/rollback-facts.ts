@@ -153,11 +153,20 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   if (!decision.allowed) throw createRollbackRefusal(step, refusalTexts[decision.reason], context);
 }
 
+export const manualRollbackAdvice = 'repair the guest, or roll it back manually';
+
+/** A person may take back what proxroll must not take back by itself. */
+function adviseRequestedRollback(step: MachineStep, context: RunContext): RichText {
+  const snapshot = getRollbackSnapshotName(step, context);
+  if (context.state().guestRollback !== undefined || step.guest === undefined || snapshot === undefined) return manualRollbackAdvice;
+  return rich`to undo the update and everything else since its snapshot: ${formatGuestRollbackCommand({ guest: `${step.guest.vmid}`, snapshot })}`;
+}
+
 export function createRollbackRefusal(
   step: MachineStep,
   evidence: string,
   context: RunContext,
-  advice: RichText = 'repair the guest, or roll it back manually',
+  advice: RichText = adviseRequestedRollback(step, context),
 ): PauseError {
   const change = step.guest && findGuestChange(context.state(), step.guest.vmid);
   if (change?.kind === 'guest-stopped' && change.rollbackTo !== undefined)

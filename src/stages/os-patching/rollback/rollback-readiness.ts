@@ -6,7 +6,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { hasSyncWaitTimedOut } from '../../pve/migration/running-syncs.ts';
 import { withGuestLockAndSync } from '../guest-tasks/guest-lock.ts';
 import { findSilentFileServer } from '../health/file-servers.ts';
-import { createRollbackRefusal, getRollbackTimeLeftMs } from './rollback-facts.ts';
+import { createRollbackRefusal, manualRollbackAdvice, getRollbackTimeLeftMs } from './rollback-facts.ts';
 import { getRollbackSnapshotName } from '../snapshots/snapshot-steps.ts';
 import { assessRollbackOnStorages, readGuestWithStorages } from '../storage/storage-readiness.ts';
 import { isBackupName } from '../../../model/records/rollback-snapshots.ts';
@@ -51,7 +51,8 @@ export async function assertStoragesCanRollBack(step: MachineStep, context: RunC
   const verdict = await assessRollbackOnStorages(await readGuestWithStorages(step.guest?.vmid, context), snapshot);
   if (verdict.kind === 'possible') return;
   if (verdict.kind === 'unknown') throw new UnreadableStateError(verdict.why);
-  const advice = verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then roll it back manually` : undefined;
+  const advice =
+    verdict.kind === 'not-ready' ? rich`repair the guest; or ${verdict.remedy}, and then roll it back manually` : manualRollbackAdvice;
   throw createRollbackRefusal(step, verdict.why, context, advice);
 }
 

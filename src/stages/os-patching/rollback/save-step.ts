@@ -38,8 +38,6 @@ import { assertRollbackAllowed, createRollbackRefusal, getSnapshotAgeMs } from '
 import { assertStoragesCanRollBack } from './rollback-readiness.ts';
 import { readTimeline } from '../../../engine/journal/timeline.ts';
 import { measureAge } from '../../../model/time/age.ts';
-import { formatGuestRollbackCommand } from '../../../model/run/guest-rollback.ts';
-import { rich } from '../../../model/text/rich-text.ts';
 import { findSaveBlocker } from './save-readiness.ts';
 
 declare module '../../../engine/context/per-run-state.ts' {
@@ -69,10 +67,8 @@ async function decideSave(step: MachineStep, context: RunContext): Promise<StepC
     : await readDatabaseActivity(step, getSnapshotAgeMs(step, context) ?? 0, context);
   const blocker = possible.kind === 'backup' ? findSaveBlocker(step, context) : undefined;
   // The save would succeed later, so the guest waits for its owner instead of losing its writes.
-  if (blocker !== undefined && databases !== 'waived') {
-    const advice = rich`to save the guest and take its update back: ${formatGuestRollbackCommand({ guest: `${guest.vmid}` })}`;
-    throw createRollbackRefusal(step, `its present state cannot be saved, because ${blocker}`, context, advice);
-  }
+  if (blocker !== undefined && databases !== 'waived')
+    throw createRollbackRefusal(step, `its present state cannot be saved, because ${blocker}`, context);
   const decision = decideAutomaticSave(blocker === undefined ? possible : { kind: 'none', why: blocker }, databases);
   if (!decision.allowed) throw createRollbackRefusal(step, decision.why, context);
   return { ...decision.save, isRequired: decision.isRequired };
