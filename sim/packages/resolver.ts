@@ -60,6 +60,9 @@ function findCandidate(apt: SimPackageLists, newest: SimPendingPackage, pins: re
     .filter((other) => !isPinnedAway(other, pins))
     .sort((a, b) => compareVersions(b.to, a.to));
   if (candidate === undefined) return undefined;
+  // Only the package of its series pulls an image in, and apt does not downgrade that.
+  const seriesVersion = candidate.kernel === undefined ? undefined : apt.installed.get(candidate.source);
+  if (seriesVersion !== undefined && compareVersions(candidate.to, seriesVersion) < 0) return undefined;
   const from = apt.installed.get(candidate.name);
   return from !== undefined && compareVersions(candidate.to, from) <= 0 ? undefined : { ...candidate, from };
 }

@@ -34,6 +34,8 @@ import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { isIntervention, readStoredPurpose } from '../../model/run/purpose.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { formatGuestRollbackCommand, toGuestRollbackRequest } from '../../model/run/guest-rollback.ts';
+import { leavesWorkDue } from '../outcome/work-due.ts';
+import { readRunHeader } from '../stored-runs/run-header.ts';
 
 /** Thrown if a run has started but its plan is refused. Such a run has only refreshed package lists, so it is ended instead of paused. */
 export class RunStartRefusedError extends Error {
@@ -76,7 +78,7 @@ export async function planAndAdmitRun(cluster: ClusterState, context: RunContext
   const admitted = limitAdmittedPlan(plan, request);
   await writeFileToRunDirectory(ports.store, run, 'snapshot.json', toStored(maskRepositoryPaths(cluster), clusterStateLayout));
   await writeFileToRunDirectory(ports.store, run, 'plan.json', toStored(admitted, planLayout));
-  // An operator needs no approval, and uses one up only by confirming the plan that was approved.
+  // An operator needs no approval, and uses one up at this point only by confirming the plan that was approved.
   const isApprovalUsed =
     approval !== undefined &&
     (runsUnderTimerApproval(runtime, state, trigger) || (state.approved !== undefined && referenceMatchesPlan(approval, plan)));
@@ -104,6 +106,17 @@ export async function deleteUsedApproval(runtime: Runtime, state: RunState, trig
     (state.approval !== undefined || (state.trigger === 'timer' && runsUnderTimerApproval(runtime, state, trigger)))
   )
     await deleteApproval(runtime.ports.store, getScheduleName(state), Math.max(state.beganAtMs, state.plan.takenAtMs));
+}
+
+/**
+ * Ends the approval of a schedule whose work a person has done. It would otherwise keep the timer's next run to outdated versions.
+ *
+ * @param state - The state of a finished run.
+ */
+export async function deleteOvertakenApproval({ ports: { store } }: Runtime, state: RunState): Promise<void> {
+  if (state.trigger === 'timer' || state.plan === undefined || leavesWorkDue(state)) return;
+  if (state.schedule !== undefined || (await readRunHeader(store, state.run)).isUnrestricted === true)
+    await deleteApproval(store, getScheduleName(state), state.plan.takenAtMs);
 }
 
 function runsUnderTimerApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {

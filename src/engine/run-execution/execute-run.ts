@@ -24,7 +24,7 @@ import { concludeRun, runAllStages } from './run-stages.ts';
 import { convertErrorToPause } from '../errors/failures.ts';
 import type { Journal } from '../journal/journal.ts';
 import { keepClusterLockAlive, type ClusterLock } from '../locks/cluster-lock.ts';
-import { RunStartRefusedError, planAndAdmitRun } from '../planning/plan-run.ts';
+import { RunStartRefusedError, deleteOvertakenApproval, planAndAdmitRun } from '../planning/plan-run.ts';
 import { endPostponedRun, endRunForRollback, revertAndAbandonRun } from '../cancel-and-postpone/abandon-run.ts';
 import { executeRevertSteps } from '../steps/revert-changes.ts';
 import { removeResumeMarker } from '../stored-runs/stored-runs.ts';
@@ -157,6 +157,7 @@ export async function executeRun(
     const result = await concludeRun(context);
     await acknowledgeLateCancellation(context);
     await journal.record({ type: 'run.finished', ...result });
+    await deleteOvertakenApproval(runtime, journal.state);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
     if (error instanceof RunStartRefusedError) return await closeRefusedRun(error, context, options);

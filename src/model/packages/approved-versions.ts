@@ -85,7 +85,11 @@ export function buildApprovedSet(approved: PackageSet, current: PackageSet, allo
 /** Adds the approved changes that are neither installed nor part of the set to its withheld updates. */
 export function addUnavailableUpdates(set: PackageSet, approved: PackageSet, installed: InstalledVersions): PackageSet {
   const listed = indexBySpec([...set.changes, ...(set.withheld ?? []).filter(({ cause }) => cause !== 'not-approved')]);
-  const missing = [...approved.changes, ...listUnavailableUpdates(approved)]
+  const wanted = [...approved.changes, ...listUnavailableUpdates(approved)];
+  // A new package, such as a kernel image, only comes with an upgrade. It is not missing once somebody has installed all of those.
+  const upgrades = wanted.filter(({ from }) => from !== undefined);
+  if (upgrades.length > 0 && !upgrades.some((change) => isPackageChangePending(change, installed))) return set;
+  const missing = wanted
     .filter((change) => !listed.has(getPackageSpec(change)) && isPackageChangePending(change, installed))
     .map((change): WithheldUpdate => {
       const pin = findMatchingPin(set.pins?.filter(({ cause }) => cause !== 'not-approved') ?? [], change);
