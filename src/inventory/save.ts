@@ -1,4 +1,5 @@
 /** Stores the result of a refresh. The daily service, a run, the metrics and an operator may all refresh at the same time. */
+import { saveFormerMachines } from '../engine/inventory/former-machines.ts';
 import { readInventory, writeInventory } from '../engine/inventory/inventory-file.ts';
 import type { Inventory } from '../model/inventory/inventory.ts';
 import { mergeInventories } from '../model/inventory/merge.ts';
@@ -21,7 +22,10 @@ export class InventoryBusyError extends Error {
 export function saveRefreshedInventory(ports: Pick<Ports, 'store' | 'clock'>, refreshed: Inventory): Promise<Inventory> {
   return withInventoryLock(ports, async () => {
     const stored = await readInventory(ports.store);
-    return writeInventory(ports.store, stored.known ? mergeInventories(refreshed, stored.value, ports.clock.now()) : refreshed);
+    if (!stored.known) return writeInventory(ports.store, refreshed);
+    const merged = mergeInventories(refreshed, stored.value, ports.clock.now());
+    await saveFormerMachines(ports.store, stored.value.rows, merged.rows);
+    return writeInventory(ports.store, merged);
   });
 }
 

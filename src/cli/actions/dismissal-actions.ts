@@ -1,8 +1,10 @@
 /** Implements `dismiss`. It works from the stored files, and contacts no machine. */
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { readDismissalRecords, readDismissals } from '../../engine/inventory/dismissal-file.ts';
+import { readFormerMachines } from '../../engine/inventory/former-machines.ts';
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { readMachineRecords, readSiteProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
+import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
 import { updateDismissals } from '../../inventory/update-dismissals.ts';
 import { formatGuestTitle } from '../../model/guests/guest.ts';
 import { dismissMachine, listShownProblems } from '../../model/inventory/dismissals.ts';
@@ -100,14 +102,23 @@ async function findTargets(names: readonly string[], runtime: Runtime): Promise<
   for (const name of names) {
     const row = rows.find((one) => one.kind !== 'guest' && [one.name, `${one.kind}:${one.name}`].includes(name));
     const title = row?.title ?? name;
-    let target = /^\d+$/.test(name) ? known.find(({ vmid }) => vmid === Number(name)) : known.find(({ machine }) => machine === title);
+    const isNamed = ({ machine, vmid }: Target): boolean => (/^\d+$/.test(name) ? vmid === Number(name) : machine === title);
+    let target = known.find(isNamed);
     if (target === undefined) {
-      const cluster = await discoverCluster(runtime);
-      const guest = cluster.nodes.some((node) => node.name === name) ? undefined : findNamedGuest(name, cluster, runtime.config);
-      const found = guest === undefined ? { machine: name } : { machine: formatGuestTitle(guest), vmid: guest.vmid };
+      const found = await findInCluster(name, (await readFormerMachines(store)).filter(isNamed).at(-1), runtime);
       target = known.find((one) => isSameMachine(one, found)) ?? found;
     }
     if (!targets.includes(target)) targets.push(target);
   }
   return targets;
+}
+
+/** @param former - The machine that had this name, which counts unless another one has it now. */
+async function findInCluster(name: string, former: Target | undefined, runtime: Runtime): Promise<Target> {
+  const { config } = runtime;
+  const cluster = await discoverCluster(runtime);
+  if (cluster.nodes.some((node) => node.name === name)) return { machine: name };
+  if (former !== undefined && listVmidsOfName(name, { config, nodes: [], guests: cluster.guests, stages: [] }).length === 0) return former;
+  const guest = findNamedGuest(name, cluster, config);
+  return { machine: formatGuestTitle(guest), vmid: guest.vmid };
 }

@@ -155,134 +155,135 @@ finding findings findmnt fine fingerprint finish finished finishes finishing fir
 firmwaretimestampmonotonic first first-attempt first-node.done first-seen fit fits fix fix-broken fixed fixes fixing flag flags
 flatmap flock flood folder folders follow follow-symlinks followed following follows followsup for forbidden forbids force
 force-confdef force-confold force_efi_extra_removable forcibly foreground foreign foreign-snapshot foreign.unparsable foresee
-foreseen forgets forgotten forky form-data form-string format formerr found found-done four fourth fragmentpath free free-space
-freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype fsys-tarfile fu fulfilled full fully
-function further further-advice fuse fw g g-s garbage gate gateway gave gb ge generate generated generates get get-property
-getchat getent gets getting ghost gi gib git give give-up give_up given gives giving gks glibc global globoff gluster glusterfs go
-go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg grafana grant-web-access graphics greater
-green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2 grub_default grubdefault grubmenuquery
-grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent guest-exec guest-exec-status
-guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves guest-policy guest-rollback
-guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays guest.unresponsive
-guestlisterror guestrollback guests guests-after guests-at-risk guests.canaries guests.patch guests.policy guests.policy.all
-guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance ha-managed
-ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped ha-suspended
-ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling handover
-handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted hasboottool
-hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health health_err
-health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated hibernation hidden
-high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result hook.ended hook.failed
-hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name hostid hostkeyalias
-hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http http_code
-httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified identify
-identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images images.filter
-implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive inactiveexittimestamp include
-include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes indextargets indirect info
-information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd input input-data inrelease
-insecure inside inspect inspected inspection inst install installation installed installed.find installed.includes installed.known
-installed.value installed_version installedpackagesquery installing installs installtime instead instructions int intel
-intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret interrupt interrupted interruption
-interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip ip6 ipmi ipv ipv4 ipv6 is is-active
-is-failed is-system-running is_login is_nested is_running isbookmark iscertain iscsi iscsidirect isgrub iskernel isn isnode iso
-isolated isownreboot isrefreshfailure isroutine issue issued issuer issues it item items iterations its itself j job job-failed
-job_name jobs jobs.cfg join joined journal journal_stream journalctl journaldamagederror journaled journals json judged judging
-just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages keep-kernel keeping keeps keepsrunning kept kept-back
-kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log kernel-pin kernel-pinned kernel-series kernel-signed
-kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors kernelerrors kernelpinage kernelpins kernelpins.known
-kernelpins.value kernelpinsquery kernelqueries kernels kernels.length kernels.sort kexec kexec-tools key keyid keylocation keyout
-keyring keyrings keys keyscript keystatus keyusage kib kill killed killer killmode kind kmgt kn know known known_hosts knownvalue
-knows kubernetes-drain kver kvm64 l label labels lack lacks lang language languages large large_omap_objects larger largest last
-last-check last-copy last-start.json last-update lasted lasting lasts late later later-run latest latestart latin-1 latin1 lc_all
-ldb le lead lead-node lead-nodes lead_days lead_node leads least leave leaves leaving left left-out left-to-ha leftover leftovers
-legacy length less let lets level levels lib lib64 libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted
-lifting lifts lights like limit limited limits limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib
-limits.memory_reserve_percent limits.pool_free_mib limits.replica_age_minutes limits.root_used_percent line line.trim lines
-lines.indexof lines.slice linger link linkaddresses linked links linstor linux linux-headers linux-image linux-image-amd64 list
-list-backups list-boots list-jobs list-subsys list-timers list-unit-files list-units list_leftovers listadminselectedkernels
-listed listen listening listlinesbelow lists listsnapshot little live live-migrated live-migration live-migration-capable ll
-lladdr ln lname lo load loaded loader loader.value loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot
-loaderfeatures loaders loadstate loan loan.returned loan.taken loans local local-lvm local_network localhost localnet locate
-located lock lock-before-boot lock.lost lockdown locked locked-out locks lockwait log log-read logfiles logged logger logging
-logicalreferenced login loginctl logins loglevelmax logout logs lone long long-term longer longest longoffset look looks loop
-loopback lose loses loses-quorum lost lost-after-command lost-race lost-start lost_agent_lock lower lower_up lowered lrm
-lrm-blocked lrm_status ls lsae lsblk lse lstart lsxe lt lu luks luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc
-lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2 lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine
-machine-hold machine-version machines machines.json machines.name.host made madison mail mail-from mail-rcpt mailerror main
-mainpid maintainer maintainers maintenance maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority
-make makecache makes makestep making man manage managed management manager manager_status managers manages manual manual-restart
-manually manualnode many many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb
-mariadb-server mark mark-auto mark-decided marked marks masked master match matchall matched matches matching matters max
-max-protected-backups max-time max_mds max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart
-mayhaveendedearlier mb md5 md5sum md5sums mdb mdd mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean
-means meant meantime meanwhile media meet meets memavailable member members membership memory memory_reserve_percent memorybytes
-memtotal menu merge mergedconfig mergerfs mess message message_id messages meta metadata metadataprofile method metrics
-metrics.json mgr mgr_down mgr_module_dependency mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown
-migrate-with-disks migrated migrates migrating migration migrations milliseconds min min_mon_release min_size mindepth minor mins
-minute minutes mirror mirrors misplaced miss missed missing missing.has missingfacterror missingimages mistaken mistyped mkdir
-mkfifo mktemp mmin mode model models modify modularitylabel module modules modules-3.11.txt modules.order moment mon
-mon_clock_skew mon_disk_big mon_disk_low mon_down mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount
-mount-status mounted mountpoints mounts mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart
-multipath multipathd multiverse must muted mv my n n1 naccept name name-server name.key named namei namely nameopt names namescves
-narrowed-hook nas nconnection ne nearly necessary need needed needed_kib neededdevices needless needrestart needrestart-ver needs
-needs-operator needs-repair needs-restart needsrestart negative neighbour neither nesting net net_id net_setup_link netstat
-network networkprobeerror networks never never-include-phased-updates neverautoremove new new-kernel new_kernel
-new_kernel_series_days new_vmid newer newer-snapshots newerct newermt newest newest-on-zfs newkey newly next next-boot next-run
-next-schedule next_entry nextelapseusecrealtime nf nfc nfs nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run
-no-all-versions no-answer no-block no-checks no-group-separator no-header no-install-recommends no-keyring no-legend no-match
-no-options no-pager no-quorum no-refresh no-release-info no-remove no-return no-save no-space no-subscription no-trial
-no-wildcards-match-slash no_header no_pubkey no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody
-nocanonicalize node node-affinity node-driver node-health node-id node-maintenance node-rollback node.done node.drained node.js
-node.kernel-error node_modules nodeep-scrub nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port
-nodev nodown noerror nofail nofailback nofsroot nogroup noheadings noin non-default non-free non-free-firmware non-loopback none
-nonemptylines noninteractive noout noproxy nor norebalance norecover normal normally noscrub nosnaptrim nosuffix nosuid
-nosymfollow not not-after not-allowed-nodes not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded
-not-found not-here not-installed not-mounted not-now not-own not-quorate not-ready not-redundant not-started not-undone not-yet
-note notes notes-template nothing nothing-to-do nothing-to-report notice notieragent notification notifications notify notime
-notimp notmounted noup nouveau now npm npm.ca_file npm.certificate npm.container npm.host npm.login npm.port npx
-nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy ntpsynchronized nul null number numbered numeric nuser-agent nvidia
-nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object object_misplaced object_unfound observation observed obstacle obstacles
-occur occurrence octopus od odd of off off-during-runs off-node offer offered offers official offline offline-migration offset
-often ok ok-to-stop old old-code old-kernel old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv
-omv-rpc omv-salt on on-active on-demand on-failure on-link on_repository_change onbehalfof onboot oncalendar once one one-time
-ones online only only-older only-upgrade onto oom open open-problem opened openldap openmediavault opens openssh-client
-openssh-server openssl openssl.cnf opensuse openwrt operating operation operations operator opt option optional options
-options.get or order ordered orderly org.freedesktop.systemd1 org.freedesktop.systemd1.timer origin original originally orization
-orphan os osd osd_down osd_filestore osd_flags osd_host_down osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags
-osds osds-stopped ostype other other-cause other-packages others otherwise ours out out-data out-of-data-space out-of-support
-out-truncated out_of_data outage outcome outdated outform outlet outlets output output-fields output-format outside outstanding
-over overdue overfill overlap overloaded overrides overrun overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner
-owners ownnode p p-256 pacific package package-hold package-lists package-upgrade package-versions packages packages.added pacman
-page paid panic parameter parent parse parsed parselineafter part partial partially partition partitions partitions.length
-partlabel partly parts partuuid party pass pass-stdin passed passed-through passes passin passing passphrase passthrough passwd
-password past past-upgrades patch patchable patched patches patching path path.replaceall paths pause pause-and-cancel
-pause-between pause.requested paused paused-run pauseerror pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart
-peer peer-client peer-disk pem pending per perhaps period periodic perl permanently permission permissions persists person
-personalities pg_availability pg_database pg_degraded pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming
-pg_upgradecluster pgdg pglog_hardlimit pgp phase phased php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm
-php8.4 phrase physical pib pick picks pid pidof pile pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot
-pinnedin pinning pins pins.known pins.value.pinned pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement
-places plain plan plan-changed plan.json plan.made plan.moved plan.revised planned plannedwork planner plans platform please
-plugged plus pm pm2 podman podman-restart.service point policies policy pool pool_app_not_enabled pool_full
-pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two pool_scrub_flags pool_target_size_bytes_overcommitted
-pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal portals ports positive posix possible possible-failure
-possibly possibly-worse post post-invoke post-invoke-success postgres postgresql postgresql-17 postinst postpone postponed power
-power-cycle ppid pr pre-invoke precheck precondition preconditions predict pref prefer preferences preferencesparts prefers
-prefetch-drain prefix prelook preparation prepare prepared preparing present present.length present.some presents pretty_name
-prevent prevents preview previous previously print print-architecture print-uris print_new_entries print_pins printed printf
-prints priorities priority priv private privileged privileges probably probe probed probes problem problems problems.html proc
-procedure proceed process processes processess processing processstoppederror produced program program.js programs programss
-progress prometheus promises prompt property prose protect protect-off protect.failed protected protection protects proto prove
-proven provide provides provisioned provisioner provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring
-proxmox-backup-debug proxmox-backup-manager proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel
-proxmox-headers proxmox-kernel proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service
-proxroll proxroll-changelog proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page
-proxroll-page-act.socket proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update
-proxroll-updates.timer proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service
-proxroll.sysusers proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune
-prune-backups pruning prw ps psql pub public publickey published pubout purge purged_snapdirs purging purpose push put put-back
-puts pve pve-cluster pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager
-pve-manager pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1
-pve2 pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
+foreseen forgets forgotten forky form-data form-string format former-machines.json formerr found found-done four fourth
+fragmentpath free free-space freebytes freeze freezes fri friday from frozen fs fsck.fat fsfreeze-thaw fstab fstrim fstype
+fsys-tarfile fu fulfilled full fully function further further-advice fuse fw g g-s garbage gate gateway gave gb ge generate
+generated generates get get-property getchat getent gets getting ghost gi gib git give give-up give_up given gives giving gks
+glibc global globoff gluster glusterfs go go-ahead go-w goal goes goes-on going gone gone.filter good got got-worse gotify gpg
+grafana grant-web-access graphics greater green grep group groups groups.cfg grub grub-editenv grub-efi-amd64 grub-reboot grub2
+grub_default grubdefault grubmenuquery grubsavedentryquery gt gu guard guard-off guard-on guard.failed guards guest guest-agent
+guest-exec guest-exec-status guest-fsfreeze-status guest-identity-unsupported guest-left guest-locks guest-moved guest-moves
+guest-policy guest-rollback guest-state guest-stopped guest-sync guest.arrived guest.leaving guest.locked guest.lost guest.stays
+guest.unresponsive guestlisterror guestrollback guests guests-after guests-at-risk guests.canaries guests.patch guests.policy
+guests.policy.all guests.probed guide.md gzip h h23 ha ha-auto-rebalance ha-away ha-handover ha-ignored ha-leaving ha-maintenance
+ha-managed ha-manager ha-move ha-moved ha-off ha-on ha-option ha-request ha-returning ha-start ha-state ha-stop ha-stopped
+ha-suspended ha.interrupted ha.moved had hademptyplan half half-installed halt hamigrate hand hand-over handing handler handling
+handover handshake hang hangs haos happen happened happening happens hard hardware harmless harmless_ceph_checks has hasbooted
+hasboottool hash hasrestarted hassos have he head header headers heading heading.replace headline heal healed healing heals health
+health_err health_ok health_warn healthchecks healthy held held-foreign held-packages held-up help here hex hi hibernated
+hibernation hidden high history hit hold hold_paths holder holds holdtexts home home-assistant-os homedir hook hook-result
+hook.ended hook.failed hook.started hooks hookscript hookscripts hop host host-key host.silent hostconfig.restartpolicy.name
+hostid hostkeyalias hostmemorybytes hostname hostpci hosts hosts-guests hostshell hour hours household.yaml how hp hrs hse http
+http_code httprequesterror https hugepages hung hup i i386 i915 ib_redo ibd ice id id_ed25519 id_like id_net_name identified
+identify identity idle if if-online if-possible iface ifs ifupdown2 ignore ignored ignores ignoresigpipe image images
+images.filter implicit import important imported impossible in in-flight in-progress in-the-way in-use inactive
+inactiveexittimestamp include include-system-site-packages includes incompatible incomplete inconsistent index index+1 indexes
+indextargets indirect info information information_source informational ingrub ingrub.known ingrub.value ini init initramfs initrd
+input input-data inrelease insecure inside inspect inspected inspection inst install installation installed installed.find
+installed.includes installed.known installed.value installed_version installedpackagesquery installing installs installtime
+instead instructions int intel intel-microcode intel-tdx intended interface interfaces interferes internal internet interpret
+interrupt interrupted interruption interrupts into invalid inventory inventory.json investigate invocation_id invocationid io ip
+ip6 ipmi ipv ipv4 ipv6 is is-active is-failed is-system-running is_login is_nested is_running isbookmark iscertain iscsi
+iscsidirect isgrub iskernel isn isnode iso isolated isownreboot isrefreshfailure isroutine issue issued issuer issues it item
+items iterations its itself j job job-failed job_name jobs jobs.cfg join joined journal journal_stream journalctl
+journaldamagederror journaled journals json judged judging just jvm k k2 kb keep keep-all keep-back keep-downloaded-packages
+keep-kernel keeping keeps keepsrunning kept kept-back kept-snapshot kernel kernel-core kernel-devel kernel-errors kernel-log
+kernel-pin kernel-pinned kernel-series kernel-signed kernel-trial kernel.kexec_load_disabled kernel.panic kernel_errors
+kernelerrors kernelpinage kernelpins kernelpins.known kernelpins.value kernelpinsquery kernelqueries kernels kernels.length
+kernels.sort kexec kexec-tools key keyid keylocation keyout keyring keyrings keys keyscript keystatus keyusage kib kill killed
+killer killmode kind kmgt kn know known known_hosts knownvalue knows kubernetes-drain kver kvm64 l label labels lack lacks lang
+language languages large large_omap_objects larger largest last last-check last-copy last-start.json last-update lasted lasting
+lasts late later later-run latest latestart latin-1 latin1 lc_all ldb le lead lead-node lead-nodes lead_days lead_node leads least
+leave leaves leaving left left-out left-to-ha leftover leftovers legacy length less let lets level levels lib lib64
+libapache2-mod-php8.2 libc6 libpod libraries librbd lifetime lift lifted lifting lifts lights like limit limited limits
+limits.boot_free_mib limits.clock_offset_ms limits.copied_disks_gib limits.memory_reserve_percent limits.pool_free_mib
+limits.replica_age_minutes limits.root_used_percent line line.trim lines lines.indexof lines.slice linger link linkaddresses
+linked links linstor linux linux-headers linux-image linux-image-amd64 list list-backups list-boots list-jobs list-subsys
+list-timers list-unit-files list-units list_leftovers listadminselectedkernels listed listen listening listlinesbelow lists
+listsnapshot little live live-migrated live-migration live-migration-capable ll lladdr ln lname lo load loaded loader loader.value
+loader.value.grub loader.value.kind loaderentrydefault loaderentryoneshot loaderfeatures loaders loadstate loan loan.returned
+loan.taken loans local local-lvm local_network localhost localnet locate located lock lock-before-boot lock.lost lockdown locked
+locked-out locks lockwait log log-read logfiles logged logger logging logicalreferenced login loginctl logins loglevelmax logout
+logs lone long long-term longer longest longoffset look looks loop loopback lose loses loses-quorum lost lost-after-command
+lost-race lost-start lost_agent_lock lower lower_up lowered lrm lrm-blocked lrm_status ls lsae lsblk lse lstart lsxe lt lu luks
+luksdump lvcreate lvextend lvm lvmconfig lvmthin lvremove lvs lxc lxc-attach lxc-cgroup lxc-pve lxc-stop lxc.cgroup lxc.cgroup2
+lxc.cgroup2.devices.allow lxc.mount.entry m m.test mac machine machine-hold machine-version machines machines.json
+machines.name.host made madison mail mail-from mail-rcpt mailerror main mainpid maintainer maintainers maintenance
+maintenance-mode maintenance-off maintenance-on maintenance.deadline major majority make makecache makes makestep making man
+manage managed management manager manager_status managers manages manual manual-restart manually manualnode many
+many_objects_per_pg map mapped-resource-info mapped-resources mapping mappings maps mariadb mariadb-server mark mark-auto
+mark-decided marked marks masked master match matchall matched matches matching matters max max-protected-backups max-time max_mds
+max_workers maxdepth maximum maxmemorybytes maxtlscertduration may may-restart mayhaveendedearlier mb md5 md5sum md5sums mdb mdd
+mds mds_cache_oversized mds_client_recall mds_client_recall_many mds_trim mean means meant meantime meanwhile media meet meets
+memavailable member members membership memory memory_reserve_percent memorybytes memtotal menu merge mergedconfig mergerfs mess
+message message_id messages meta metadata metadataprofile method metrics metrics.json mgr mgr_down mgr_module_dependency
+mgr_module_error mib microcode mid-move middle might migrate migrate-or-shutdown migrate-with-disks migrated migrates migrating
+migration migrations milliseconds min min_mon_release min_size mindepth minor mins minute minutes mirror mirrors misplaced miss
+missed missing missing.has missingfacterror missingimages mistaken mistyped mkdir mkfifo mktemp mmin mode model models modify
+modularitylabel module modules modules-3.11.txt modules.order moment mon mon_clock_skew mon_disk_big mon_disk_low mon_down
+mon_msgr2_not_enabled monday monitor monitoring monitors month more most mount mount-status mounted mountpoints mounts
+mounts.flatmap mounts.length move move-guests moved moves moving mp ms much multipart multipath multipathd multiverse must muted
+mv my n n1 naccept name name-server name.key named namei namely nameopt names namescves narrowed-hook nas nconnection ne nearly
+necessary need needed needed_kib neededdevices needless needrestart needrestart-ver needs needs-operator needs-repair
+needs-restart needsrestart negative neighbour neither nesting net net_id net_setup_link netstat network networkprobeerror networks
+never never-include-phased-updates neverautoremove new new-kernel new_kernel new_kernel_series_days new_vmid newer newer-snapshots
+newerct newermt newest newest-on-zfs newkey newly next next-boot next-run next-schedule next_entry nextelapseusecrealtime nf nfc
+nfs nfs-ganesha nfs-kernel-server nfs-utils nginx nhost no no-active-run no-all-versions no-answer no-block no-checks
+no-group-separator no-header no-install-recommends no-keyring no-legend no-match no-options no-pager no-quorum no-refresh
+no-release-info no-remove no-return no-save no-space no-subscription no-trial no-wildcards-match-slash no_header no_pubkey
+no_sigdump no_signame no_version noauto noautoscale nobackfill nobest nobody nocanonicalize node node-affinity node-driver
+node-health node-id node-maintenance node-rollback node.done node.drained node.js node.kernel-error node_modules nodeep-scrub
+nodeid nodejs nodelist nodes nodes.node.patch nodes.node.reboot nodes.node.ssh_port nodev nodown noerror nofail nofailback
+nofsroot nogroup noheadings noin non-default non-free non-free-firmware non-loopback none nonemptylines noninteractive noout
+noproxy nor norebalance norecover normal normally noscrub nosnaptrim nosuffix nosuid nosymfollow not not-after not-allowed-nodes
+not-approved not-back not-drained not-due not-enabled not-enrolled not-excluded not-found not-here not-installed not-mounted
+not-now not-own not-quorate not-ready not-redundant not-started not-undone not-yet note notes notes-template nothing nothing-to-do
+nothing-to-report notice notieragent notification notifications notify notime notimp notmounted noup nouveau now npm npm.ca_file
+npm.certificate npm.container npm.host npm.login npm.port npx nqn.2014-08.org.nvmexpress.discovery nr nrestarts ns ntfy
+ntpsynchronized nul null number numbered numeric nuser-agent nvidia nvidia-vgpu nvme nvmeof nxdomain o o+rx o0 obey object
+object_misplaced object_unfound observation observed obstacle obstacles occur occurrence octopus od odd of off off-during-runs
+off-node offer offered offers official offline offline-migration offset often ok ok-to-stop old old-code old-kernel
+old_crush_straw_calc_version old_crush_tunables older oldest oldstable omit omv omv-rpc omv-salt on on-active on-demand on-failure
+on-link on_repository_change onbehalfof onboot oncalendar once one one-time ones online only only-older only-upgrade onto oom open
+open-problem opened openldap openmediavault opens openssh-client openssh-server openssl openssl.cnf opensuse openwrt operating
+operation operations operator opt option optional options options.get or order ordered orderly org.freedesktop.systemd1
+org.freedesktop.systemd1.timer origin original originally orization orphan os osd osd_down osd_filestore osd_flags osd_host_down
+osd_no_down_out_interval osd_orphan osd_upgrade_finished osdmap_flags osds osds-stopped ostype other other-cause other-packages
+others otherwise ours out out-data out-of-data-space out-of-support out-truncated out_of_data outage outcome outdated outform
+outlet outlets output output-fields output-format outside outstanding over overdue overfill overlap overloaded overrides overrun
+overtaken ovs-vswitchd.service ovs_bonds ovs_ports own own-reboot owner owners ownnode p p-256 pacific package package-hold
+package-lists package-upgrade package-versions packages packages.added pacman page paid panic parameter parent parse parsed
+parselineafter part partial partially partition partitions partitions.length partlabel partly parts partuuid party pass pass-stdin
+passed passed-through passes passin passing passphrase passthrough passwd password past past-upgrades patch patchable patched
+patches patching path path.replaceall paths pause pause-and-cancel pause-between pause.requested paused paused-run pauseerror
+pauserd pauses pausewr pbs pbs-test pbs3to4 pci pci.cfg pct pct-restart peer peer-client peer-disk pem pending per perhaps period
+periodic perl permanently permission permissions persists person personalities pg_availability pg_database pg_degraded
+pg_lsclusters pg_not_deep_scrubbed pg_not_scrubbed pg_slow_snap_trimming pg_upgradecluster pgdg pglog_hardlimit pgp phase phased
+php php-reference php-setting php8 php8.2 php8.2-cgi php8.2-cli php8.2-fpm php8.4 phrase physical pib pick picks pid pidof pile
+pin pin-kernel pin-priority ping pinned pinned-back pinnedfornextboot pinnedin pinning pins pins.known pins.value.pinned
+pins.value.pinnedfornextboot pip pipe pk pkey pkeyopt pkgcache place placement places plain plan plan-changed plan.json plan.made
+plan.moved plan.revised planned plannedwork planner plans platform please plugged plus pm pm2 podman podman-restart.service point
+policies policy pool pool_app_not_enabled pool_full pool_has_target_size_bytes_and_ratio pool_pg_num_not_power_of_two
+pool_scrub_flags pool_target_size_bytes_overcommitted pool_too_few_pgs pool_too_many_pgs poolmetadatasize pools port portal
+portals ports positive posix possible possible-failure possibly possibly-worse post post-invoke post-invoke-success postgres
+postgresql postgresql-17 postinst postpone postponed power power-cycle ppid pr pre-invoke precheck precondition preconditions
+predict pref prefer preferences preferencesparts prefers prefetch-drain prefix prelook preparation prepare prepared preparing
+present present.length present.some presents pretty_name prevent prevents preview previous previously print print-architecture
+print-uris print_new_entries print_pins printed printf prints priorities priority priv private privileged privileges probably
+probe probed probes problem problems problems.html proc procedure proceed process processes processess processing
+processstoppederror produced program program.js programs programss progress prometheus promises prompt property prose protect
+protect-off protect.failed protected protection protects proto prove proven provide provides provisioned provisioner
+provisioner-password-file proxlb proxlb.service proxmox proxmox-archive-keyring proxmox-backup-debug proxmox-backup-manager
+proxmox-backup-server proxmox-boot-tool proxmox-default-headers proxmox-default-kernel proxmox-headers proxmox-kernel
+proxmox-kernel-version-pve-signed proxmox-ve proxmox-widget-toolkit proxpatch proxpatch.service proxroll proxroll-changelog
+proxroll-config proxroll-config.5 proxroll-exit-code proxroll-guard proxroll-new proxroll-page proxroll-page-act.socket
+proxroll-page.service proxroll-page.socket proxroll-part proxroll-resume.service proxroll-update proxroll-updates.timer
+proxroll-upgrade proxroll.8 proxroll.cjs proxroll.conf proxroll.json proxroll.rules.yml proxroll.service proxroll.sysusers
+proxroll.timer proxroll_args proxroll_hook proxy proxy-auto-detect proxy_hosts proxyautodetect prune prune-backups pruning prw ps
+psql pub public publickey published pubout purge purged_snapdirs purging purpose push put put-back puts pve pve-cluster
+pve-container pve-enterprise pve-firewall pve-firmware pve-guests pve-ha-crm pve-ha-lrm pve-ha-manager pve-manager
+pve-network-interface-pinning pve-no-subscription pve-node-9.0 pve-qemu-kvm pve-storage-9.0 pve-test pve-vm-9.0 pve1 pve2
+pve2-node pve2-storage pve2.3-vm pve8to9 pveceph pvecm pvedaemon pveproxy pvescheduler pvesh pvesm pvesr pvestatd pvetest
 pveversion pwd pxarexclude py pypy python python3 python3-venv python3.11 python3.11.old python3.13 pyvenv.cfg q qa qcow2 qdevice
 qdevice-untrusted qe qemu qemu-guest-agent qemu-img qemu-server qf qga qi qm qmcreate qmdestroy qmigrate qmp_capabilities
 qmpstatus qmrestore qmstart qnetd qq qs qsxf qu queried query-status querying querystring question queued quick quick-boots quiet

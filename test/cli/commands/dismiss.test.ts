@@ -1,7 +1,7 @@
 /** Dismisses a held package from the command line and the web UI, and reads what each view then says. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withHomeSite, type HomeSite } from '../../notifications/home-site.ts';
+import { container, withHomeSite, type HomeSite } from '../../notifications/home-site.ts';
 import { administrator, auditor } from '../../web/fake-proxmox-login.ts';
 import { answering } from '../../web/page-fixture.ts';
 import { getPageText, listActions } from '../../web/page-text.ts';
@@ -79,3 +79,23 @@ test('the web UI dismisses only for an account that may stop the guest and delet
     await program.wishes({ wish: 'undo-dismissal', target: '100' }, accounts['owner@pve'], 'owner@pve');
     assert.doesNotMatch(await print('updates 100'), /dismissed/);
   }));
+
+test('accepts the name from a reminder after its machine has gone, and still refuses a typo', () =>
+  withHomeSite(
+    {
+      world: { guests: { 100: container('wiki'), 101: container('old') } },
+      edit: (config) => config.replace(/^( +)type:ct:/m, '$1downloads: true\n$&'),
+    },
+    async ({ program, world, passDays, type }) => {
+      await passDays(1);
+      program.config = program.config.replace(/^ +downloads: true\n/m, '');
+      world.guests.delete(world.guest(101));
+      await passDays(1);
+      assert.deepEqual(await type('proxroll dismiss', 'guest named downloads', '101'), {
+        exit: 0,
+        output: 'guest named downloads has nothing to dismiss.\nct 101 (old) has nothing to dismiss.\n',
+      });
+      assert.equal((await type('proxroll dismiss', 'guest named downlods')).exit, 2);
+      assert.equal((await type('proxroll dismiss 102')).exit, 2);
+    },
+  ));
