@@ -8,9 +8,13 @@ import type { SimSystemd } from './systemd.ts';
 
 const updatesSchema = z.object({ machines: z.array(z.object({ name: z.string(), status: z.string() })) });
 
-/** Returns a list that grows by each violation. A fix counts once a daily refresh has followed its release. */
-export function watchBlindMachines(world: World, systemd: SimSystemd, fixes: FixTracker): readonly string[] {
-  const violations: string[] = [];
+/** A fix counts once a daily refresh has followed its release. */
+export function watchBlindMachines(
+  world: World,
+  systemd: SimSystemd,
+  fixes: FixTracker,
+  report: (violation: string, day: number) => void,
+): void {
   const check = async (day: number): Promise<void> => {
     const names = fixes
       .sample()
@@ -19,9 +23,7 @@ export function watchBlindMachines(world: World, systemd: SimSystemd, fixes: Fix
     if (names.length === 0) return;
     const { machines } = updatesSchema.parse(JSON.parse((await systemd.run(['updates', '--json'])).output));
     for (const { name, status } of machines)
-      if (status === 'up-to-date' && names.includes(name))
-        violations.push(`day ${day}: ${name} is called up to date, but cannot see a fix`);
+      if (status === 'up-to-date' && names.includes(name)) report(`${name} is called up to date, but cannot see a fix`, day);
   };
   repeatDaily(world.timers, '22:00', (day) => void check(day));
-  return violations;
 }

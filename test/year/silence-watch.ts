@@ -13,7 +13,7 @@ import { recordUnfixedDays } from './unfixed-days.ts';
 
 export class SilenceWatch {
   readonly seen: Observations;
-  readonly #falseAllClears: readonly string[];
+  readonly #falseAllClears: string[] = [];
 
   constructor(
     private readonly program: SimulatedProgram,
@@ -27,7 +27,7 @@ export class SilenceWatch {
       if (command === 'approve' && exit === 0) this.seen.approvalsMs.push(program.clock.now());
     };
     recordUnfixedDays(program.world, systemd, fixes, this.seen);
-    this.#falseAllClears = watchBlindMachines(program.world, systemd, fixes);
+    watchBlindMachines(program.world, systemd, fixes, (text, day) => this.#falseAllClears.push(`day ${day}: ${text}`));
   }
 
   receive(message: NotificationMessage): void {

@@ -3,6 +3,7 @@ import { setJournalCacheSize } from '../../src/engine/journal/journal.ts';
 import { MailError } from '../../src/ports/mail.ts';
 import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { startBackupJob } from './backup-job.ts';
+import { watchBlindMachines } from './blind-machines.ts';
 import { formatEvent, getEventKind, type CalendarEvent } from './calendar.ts';
 import { Life } from './life.ts';
 import { LiteralOwner } from './literal-owner.ts';
@@ -130,6 +131,7 @@ function startSite(options: YearOptions, program: SimulatedProgram, seen: Observ
     note(`proxroll status exits with ${status.exit}\n${status.text}`);
   };
   recordUnfixedDays(world, systemd, sampler.fixes, seen);
+  watchBlindMachines(world, systemd, sampler.fixes, (text) => seen.brokenInvariants.push({ atMs: clock.now(), text }));
   repeatDaily(clock, '12:00', () => void observeNoon());
   repeatDaily(clock, '01:00', () => {
     sampler.sampleSettings();
