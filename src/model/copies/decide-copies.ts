@@ -182,6 +182,11 @@ export function givesWayToNextBackup({ stays, reason }: CopyVerdict): boolean {
   return !stays || reason === 'newest' || reason === 'last-update' || reason === 'restart';
 }
 
+/** The way back from tonight's update stays for the next morning, so the other guest waits for the next night. */
+export function givesWayToOtherUpdate(verdict: CopyVerdict, nowMs: number): boolean {
+  return !verdict.stays || (givesWayToNextBackup(verdict) && nowMs - verdict.copy.atMs >= 20 * 3_600_000);
+}
+
 function select(verdicts: readonly CopyVerdict[], matches: (verdict: CopyVerdict) => boolean): readonly GuestCopy[] {
   return verdicts.filter(matches).map(({ copy }) => copy);
 }

@@ -33,7 +33,7 @@ import { saveStepProgress } from '../../engine/stored-runs/progress.ts';
 import { maxStepCacheAgeMs, SingleUseStepCache } from '../../engine/context/step-cache.ts';
 import { admitRevisedPlan, getAdmittedPlan } from '../../engine/approval/admit-revision.ts';
 import { learnSecurityFixes } from '../../engine/cves/learn-fixes.ts';
-import { fetchPendingCves, planningRetryAfterMs } from '../../engine/cves/pending-cves.ts';
+import { findOwnRestart } from '../../model/plan/planned-interruptions.ts';
 import { reviseNodePlan } from '../../model/plan/revise-plan.ts';
 import { unwrapQueryResultOrThrow } from '../../engine/errors/transient-errors.ts';
 import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
@@ -119,9 +119,8 @@ export const createAptUpgradeHandler = (
     const now = unwrapQueryResultOrThrow(pending);
     if (!isPackageSubset(now, set)) await admitChangedPackages(step, now, context);
     await recordUpdatesLeftByApproval(node, now, context);
-    // This is the last moment at which apt knows what the updates fix. The changelogs come from the archives that the run has downloaded.
-    if (now.isDowngrade !== true) await fetchPendingCves(shell, now.changes, context.runtime.ports, 0);
-    await learnSecurityFixes(shell, now, context.runtime.ports, planningRetryAfterMs);
+    // This is the last moment at which apt knows what the updates fix. A restart that is certain activates every fix.
+    if (!isRestartCertain(node, context)) await learnSecurityFixes(shell, now, context.runtime.ports);
     const again = listPackagesToReinstall(unfinished, { ...set, changes: replaceWithheldChanges(set.changes, now) });
     // Packages that are already installed are not reinstalled.
     const remaining = now.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
@@ -212,6 +211,13 @@ export const createAptUpgradeHandler = (
     },
   }),
 });
+
+function isRestartCertain(machine: string, context: RunContext): boolean {
+  const { nodePlans = [], machines = [] } = context.state().plan ?? {};
+  // With `restart_for_fixes: all`, a node's plan also has a reboot that its security fixes may turn out not to need.
+  const turns = context.runtime.config.restart_for_fixes === 'all' ? machines : [...nodePlans, ...machines];
+  return turns.some((turn) => turn.node === machine && findOwnRestart(turn)?.certainty === 'certain');
+}
 
 /**
  * Handles packages that have appeared since the machine's steps were planned, and journals them for the report.

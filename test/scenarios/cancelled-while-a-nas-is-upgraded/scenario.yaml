@@ -14,5 +14,5 @@ machines:
 config:
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
   guests: { by_vmid: { 104: shutdown, 105: shutdown } }
-do: [ { when: +5s after machines/nas/upgrade started, person: stops } ]
+do: [ { when: +2s after machines/nas/upgrade started, person: stops } ]
 expect: { run: abandoned, guests: { each: { running: true, at-home: true } } }

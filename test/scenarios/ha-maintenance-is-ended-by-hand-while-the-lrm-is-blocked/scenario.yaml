@@ -3,7 +3,7 @@ world: three-nodes
 due: [pve2]
 guests: { 121: { kind: lxc, name: proxy, on: pve2, memory: 1GiB, ha: { state: started } } }
 do:
-  - { when: +5s after pve/pve2/upgrade started, person: pauses }
+  - { when: pve/pve2/upgrade started, person: pauses }
   - { when: +5m after run paused, person: ends-maintenance, node: pve2 }
   - { when: +10m after run paused, person: resumes }
 expect:

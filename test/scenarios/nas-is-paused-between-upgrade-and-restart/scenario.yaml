@@ -15,7 +15,7 @@ config:
   guests: { by_vmid: { 104: shutdown, 105: shutdown } }
   machines: { nas: { kind: omv, host: 192.0.2.5 } }
 do:
-  - when: +5s after machines/nas/upgrade started
+  - when: +2s after machines/nas/upgrade started
     person: pauses
   - when: +10m after run paused
     person: resumes

@@ -16,7 +16,7 @@ config:
   guests: { by_vmid: { 104: shutdown } }
   machines: { nas: { kind: omv, vmid: 110, name: nas, snapshot: true } }
 do:
-  - when: +9s after machines/vm 110 (nas)/upgrade started
+  - when: +6s after machines/vm 110 (nas)/upgrade started
     person: pauses
   - when: +10m after run paused
     person: resumes

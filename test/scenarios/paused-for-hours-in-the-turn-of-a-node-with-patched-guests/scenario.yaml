@@ -15,7 +15,7 @@ guests:
 config:
   guests: { by_vmid: { 121: shutdown }, patch: { 120: web, 121: { name: sql, snapshot: keep } } }
 do:
-  - { when: +5s after pve/pve2/upgrade started, person: pauses }
+  - { when: pve/pve2/upgrade started, person: pauses }
   - { when: +8h after run paused, person: resumes }
 expect:
   run: finished

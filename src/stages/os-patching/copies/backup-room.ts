@@ -11,7 +11,7 @@ import { readMachineRecords } from '../../../engine/records/record-store.ts';
 import { readLatestAndUnfinishedRuns } from '../../../engine/stored-runs/stored-runs.ts';
 import { findBackupSpaceShortage } from '../../../gates/backups/backup-before-update.ts';
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
-import { decideCopies, givesWayToNextBackup } from '../../../model/copies/decide-copies.ts';
+import { decideCopies, givesWayToNextBackup, givesWayToOtherUpdate } from '../../../model/copies/decide-copies.ts';
 import type { BackupVolume } from '../../../model/guests/backup.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { SkipReason } from '../../../model/plan/plan.ts';
@@ -104,9 +104,9 @@ async function listSpareBackups(
     if (guest.vmid === asking.vmid ? purpose !== 'update' : busy.includes(title)) return [];
     return decideCopies(record, facts).flatMap((verdict) => {
       const bytes = own.find(({ volume }) => volume === verdict.copy.name)?.bytes;
-      return givesWayToNextBackup(verdict) && verdict.copy.state === 'kept' && bytes !== undefined
-        ? [{ title, guest, copy: verdict.copy, bytes }]
-        : [];
+      const isForOtherUpdate = purpose === 'update' && guest.vmid !== asking.vmid;
+      const givesWay = isForOtherUpdate ? givesWayToOtherUpdate(verdict, facts.nowMs) : givesWayToNextBackup(verdict);
+      return givesWay && verdict.copy.state === 'kept' && bytes !== undefined ? [{ title, guest, copy: verdict.copy, bytes }] : [];
     });
   });
   const isOwn = ({ guest }: SpareBackup): number => Number(guest.vmid === asking.vmid);
