@@ -10,6 +10,7 @@ import { withAptPins } from '../../clients/apt/pins.ts';
 import { isRepositoryOutage } from '../../clients/apt/outages.ts';
 import { OutageError } from '../../engine/steps/outage-retry.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { readDownloadedChangelogs } from '../../engine/cves/downloaded-changelogs.ts';
 import { adviseOnEndedRelease } from '../../engine/inventory/ended-release.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */
@@ -58,7 +59,7 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<DownloadP
       context,
       'fetch.failed',
       `the packages for ${step.node} could not be downloaded`,
-      () => onEnd(step, context),
+      () => readDownloadedChangelogs(step.node, context).then(() => onEnd(step, context)),
     ),
   onTimeout: ({ node }, evidence, advice = `check the connection from ${node} to its repositories, then`) => ({
     code: 'fetch.failed',

@@ -1,4 +1,5 @@
 /** These steps refresh and upgrade a guest or another machine with apt, using the same code as for nodes. */
+import { readDownloadedChangelogs } from '../../../../engine/cves/downloaded-changelogs.ts';
 import { distUpgradeArgv } from '../../../../clients/apt/apt-get.ts';
 import { wasDpkgBusyDuringAudit, listPackagesInDpkgAudit, installedPackagesQuery, dpkgAuditQuery } from '../../../../clients/apt/dpkg.ts';
 import { runQuery, runQueries } from '../../../../clients/core/query.ts';
@@ -85,6 +86,7 @@ export const downloadMachinePackagesHandler = withStepTraits(
       const [hostShell, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
       const job = await readSystemdJobState(hostShell, unit);
       if (job.kind === 'working') return buildJobStillRunningResult(unit, node);
+      if (job.kind === 'succeeded') await readDownloadedChangelogs(node, context);
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
       if (job.kind === 'absent')

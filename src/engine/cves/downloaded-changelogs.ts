@@ -1,0 +1,13 @@
+import { getHostShell, type RunContext } from '../context/run-context.ts';
+import { fetchPendingCves } from './pending-cves.ts';
+
+/**
+ * Reads the CVEs of a machine's planned updates from the archives that the run has just downloaded. Once they are installed, apt no longer
+ * knows what they fix. No guest has stopped yet, and no snapshot is ageing.
+ */
+export async function readDownloadedChangelogs(machine: string, context: RunContext): Promise<void> {
+  const { nodePlans = [], machines = [] } = context.state().plan ?? {};
+  const set = [...nodePlans, ...machines].find(({ node }) => node === machine)?.set;
+  if (set !== undefined && set.isDowngrade !== true)
+    await fetchPendingCves(getHostShell(context, machine), set.changes, context.runtime.ports, 0);
+}
