@@ -121,6 +121,6 @@ test('a problem names the missing fix that it explains, and no other', () => {
 test('offers the way back for a doubtful guest, unless its pool is to blame', () => {
   const doubt: MachineProblem = { ...base, kind: 'doubt', facts: { wayBack: broken.wayBack } };
   const listCommands = (problem: MachineProblem) => describeProblem(problem, 0).advice.map(({ command }) => command);
-  assert.deepEqual(listCommands(doubt), [log, 'proxroll rollback 104 --snapshot before']);
+  assert.deepEqual(listCommands(doubt), ['proxroll rollback 104 --snapshot before', log]);
   assert.deepEqual(listCommands({ ...doubt, faultyPool: 'pve1/thin' }), [log]);
 });

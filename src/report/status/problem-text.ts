@@ -180,8 +180,9 @@ function chooseAdvice(problem: MachineProblem, nowMs: number): readonly AdviceSt
     return [{ text: 'to see what to do, run', command: showAll }];
   if (kind !== 'doubt' || facts.wayBack === undefined || !mayGoingBackHelp(problem)) return first;
   const wayBack = adviseWayBack(`${vmid}`, facts.wayBack, nowMs);
-  const accepting = { text: 'to accept it as it is, run', command: `proxroll dismiss ${vmid}` };
-  return [{ ...wayBack, text: `check that it works. If it does not, ${wayBack.text}` }, accepting];
+  const dismiss = `proxroll dismiss ${vmid}`;
+  const others = first.map((step) => (step.command === dismiss ? { text: 'to accept it as it is, run', command: dismiss } : step));
+  return [{ ...wayBack, text: `check that it works. If it does not, ${wayBack.text}` }, ...others];
 }
 
 /** A guest that its owner has stopped comes back by itself only if it had ignored proxroll's shutdown. */
