@@ -34,7 +34,7 @@ async function runLater(program: SimulatedProgram): Promise<void> {
 test('if-possible patches a guest without a snapshot, and the plan says why', async () => {
   const program = await makeProgram('{ snapshot: if-possible }');
   const plan = await readText(program, 'plan');
-  assert.match(plan, /ct 120 \(wiki\) 1 package;? snapshot first/);
+  assert.match(plan, /ct 120 \(wiki\) 1 package may restart \(if old code of tzdata .*?\) snapshot first/);
   assert.match(plan, /ct 121 \(media\) 1 package;? no snapshot: Proxmox VE cannot take its snapshot, because of the host path in mp0/);
   assert.equal(await program.runs(), 0, program.log);
   assert.deepEqual(listActions(program), ['upgrade']);
@@ -124,7 +124,11 @@ test('the plan announces the freeze of a container whose volume has no snapshots
   };
   assert.deepEqual(
     interruptions.map(({ vmid, effect }) => [vmid, effect]),
-    [[121, 'freeze']],
+    [
+      [120, 'restart'],
+      [121, 'freeze'],
+      [121, 'restart'],
+    ],
   );
 });
 

@@ -22,6 +22,8 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help           show this help
 
     Patch nodes and guests:
+      setup                 answer a few questions, and turn the timer on; repeat it
+                            to add new guests
       updates [name]        show the pending updates of every node, guest and
                             machine, worst first
       plan [target...]      show what a run would do, what it would skip, and why

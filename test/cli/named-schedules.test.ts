@@ -128,7 +128,7 @@ test('an approval counts only for the schedule of its plan', async () => {
   assert.match(oneLine(await program.calls(['approve', digest])), /approved for the next run of schedule shop/);
   assert.deepEqual(await fireTimer(program), [3, 0]);
   assert.deepEqual(countPending(program), [2, 2, 0]);
-  assert.match(program.log, /no plan is approved for schedule wiki.*proxroll plan --schedule wiki/);
+  assert.match(program.log, /no plan is approved for schedule wiki.*proxroll approve --schedule wiki/);
 });
 
 test("an approval outlasts another schedule's run and many saved plans, until it is withdrawn", async () => {

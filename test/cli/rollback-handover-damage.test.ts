@@ -9,22 +9,22 @@ import { SimulatedProgram } from './simulated-program.ts';
 /** Breaks a container when it starts on the new kernel, rolls its node back, and returns the status after the next refresh. */
 async function readStatusAfterRollback(damage: 'lasts' | 'ends'): Promise<string> {
   const program = await SimulatedProgram.make({
-    world: { ...threeNodeWorld, guests: { 120: { kind: 'lxc', name: 'feeds', on: 'pve3', inside: {} } } },
+    world: { ...threeNodeWorld, guests: { 120: { kind: 'lxc', name: 'feeds', on: 'pve2', inside: {} } } },
     ownNode: 'pve1',
     config: 'guests: { policy: shutdown, patch: { 120: feeds } }',
   });
   const { world } = program;
-  const oldKernel = world.node('pve3').runningKernel;
+  const oldKernel = world.node('pve2').runningKernel;
   const setBroken = (isBroken: boolean): void => damageByKind.service.set(world.guest(120), world, isBroken);
   setBroken(false);
   world.log.listen(({ event }) => {
     if (event.type === 'guest.runs')
-      world.timers.after(0, () => setBroken(damage === 'lasts' || world.node('pve3').runningKernel !== oldKernel));
+      world.timers.after(0, () => setBroken(damage === 'lasts' || world.node('pve2').runningKernel !== oldKernel));
   });
-  assert.equal(await program.runs(['run', '--service', 'pve3']), Exit.paused);
-  await program.calls(['rollback', 'pve3', '--yes']);
+  assert.equal(await program.runs(['run', '--service', 'pve2', 'pve3']), Exit.paused);
+  await program.calls(['rollback', 'pve2', '--yes']);
   await program.ends();
-  assert.equal(world.node('pve3').runningKernel, oldKernel, program.log);
+  assert.equal(world.node('pve2').runningKernel, oldKernel, program.log);
   await program.calls(['updates', '--refresh']);
   const { out } = await program.calls(['status', '--verbose']);
   return out.replaceAll(/\s+/g, ' ');

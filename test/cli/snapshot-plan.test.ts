@@ -18,8 +18,9 @@ test('the plan says which guests get a snapshot, and how each is rolled back', a
     config: 'guests: { patch: { type:ct: { snapshot: true }, db: { snapshot: keep }, pool:lab: { snapshot: false } } }',
   });
   const { out } = await program.calls(['plan', '--stage', 'guests']);
-  assert.match(out, /^ {2}ct 201 \(app\) +1 package; snapshot first; automatic rollback$/m);
-  assert.match(out, /^ {2}ct 202 \(wiki\) +1 package; no rollback$/m);
-  assert.match(out, /^ {2}ct 203 \(db\) +1 package; snapshot first; rollback by hand$/m);
-  assert.match(out, /^ {2}ct 204 \(web\) +1 package; snapshot first; automatic rollback$/m);
+  const text = out.replaceAll(/\s+/g, ' ').replaceAll(' may restart (if old code of curl is still in use after the upgrade)', ' RESTART');
+  assert.match(text, /ct 201 \(app\) 1 package RESTART snapshot first automatic rollback ct/);
+  assert.match(text, /ct 202 \(wiki\) 1 package no rollback ct/);
+  assert.match(text, /ct 203 \(db\) 1 package RESTART snapshot first rollback by hand ct/);
+  assert.match(text, /ct 204 \(web\) 1 package RESTART snapshot first automatic rollback /);
 });

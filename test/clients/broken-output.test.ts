@@ -32,6 +32,7 @@ const mayBeSilent = new Set([
     'pvestatdStatusQuery',
     'runningContainersQuery',
     'dockerContainersQuery',
+    'composeProjectsQuery',
     'failedUnitsQuery',
     'guestConfigsQuery',
     'heldPackagesQuery',

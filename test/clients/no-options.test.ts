@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as aptSimulation from '../../src/clients/apt/simulation.ts';
 import * as apt from '../../src/clients/apt/apt-get.ts';
+import { findLockHolder } from '../../src/stages/os-patching/clients/lock-holder.ts';
 import { setGuestAgentOption } from '../../src/stages/os-patching/clients/guest-agent.ts';
 import * as arrays from '../../src/stages/machines/clients/disks.ts';
 import type { HostShell } from '../../src/clients/core/command.ts';
@@ -293,6 +294,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unitLogQuery: [(word) => systemd.unitLogQuery(word, 1)],
   newUnitLogLinesQuery: [(word) => systemd.newUnitLogLinesQuery(word, 1)],
   unitStateQuery: [systemd.unitStateQuery],
+  findLockHolder: [(word) => findLockHolder(word, '', at)],
   taskLogQuery: [(word) => taskLogQuery({ node: word, upid: 'x' }), (word) => taskLogQuery({ node: 'x', upid: word })],
 };
 

@@ -13,7 +13,7 @@ due: [pve2]
 do: [{ when: pve/pve2/drain started, apt: locked, on: pve2 }]
 expect: { run: paused, pause: upgrade.deadline }`);
   const pauses = events.flatMap((event) => (event.type === 'run.paused' ? [event.headline] : []));
-  assert.deepEqual(pauses, ['the upgrade of pve2 did not finish']);
+  assert.deepEqual(pauses, ['dpkg on pve2 is locked']);
 });
 
 test("a failed guest's lines do not repeat its name", async () => {

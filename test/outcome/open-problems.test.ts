@@ -81,7 +81,7 @@ test('status names a doubt once, and an open page drops it when it is accepted',
   });
   await site.passNights();
   const { out } = await site.program.calls(['status']);
-  assert.deepEqual([count(out, 'no longer exists'), count(out, '--accept')], [1, 1], out);
+  assert.deepEqual([count(out, 'no longer exists'), count(out, 'proxroll dismiss 110')], [1, 1], out);
   const page = await serveProgramPages(site.program);
   context.after(() => page.close());
   assert.equal(count((await page.get('/')).body, 'no longer exists'), 1);

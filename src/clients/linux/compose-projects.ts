@@ -1,6 +1,6 @@
 /** Lists the Compose projects that have a running container. Source: the labels in Docker Compose's `pkg/api/labels.go`. */
 import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
-import { nonEmptyLines, rawQuery, type Query } from '../core/query.ts';
+import { createUnparsableOutputError, nonEmptyLines, rawQuery, type Query } from '../core/query.ts';
 
 export interface ComposeProject {
   readonly folder: string;
@@ -14,10 +14,12 @@ const maxProjects = 100;
 /** The folders end up in the configuration, so a project with unusual characters in its path is left out. */
 export const composeProjectsQuery: Query<readonly ComposeProject[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'docker', 'ps', '--filter', 'label=com.docker.compose.oneoff=False', '--format', format),
-  ({ exitCode, stdout }, _source, fail) => {
+  ({ exitCode, stdout }, source, fail) => {
+    if (exitCode === 127) return [];
     if (exitCode !== 0) throw fail();
     const projects = new Map<string, ComposeProject>();
     for (const line of nonEmptyLines(stdout)) {
+      if (!line.includes('|')) throw createUnparsableOutputError(source, "a container's labels", line);
       const [, folder, file] = /^(\/[\w@+. /-]{0,200})\|(\/[\w@+. /-]{1,250})(?:,|$)/.exec(line) ?? [];
       if (folder !== undefined && file !== undefined && projects.size < maxProjects) projects.set(folder, { folder, file });
     }

@@ -114,7 +114,7 @@ for (const argv of [['run'], ['drain', 'pve2']])
     const { code, evidence, advice } = getLastPause(program.events);
     assert.equal(code, 'plan.moved');
     assert.match(evidence, /new: pve2: vm 102 \(db\): shutdown/);
-    assert.match(String(advice), new RegExp(`^proxroll cancel;.* then: proxroll ${argv.join(' ')}`));
+    assert.match(String(advice), new RegExp(`^proxroll cancel;.* then[a-z ]*: proxroll ${argv.join(' ')}`));
     assert.equal(wasStopped(program.events, 102), false);
   });
 

@@ -90,6 +90,7 @@ test('names no version to dnf, because that would override priorities', () => {
   assert.deepEqual(dnfUpgradeArgv({ ignored: ['zlib'], chosen: ['expat'] }), [
     'dnf',
     '-y',
+    '--setopt=exit_on_lock=1',
     '--nobest',
     '--exclude=zlib',
     'upgrade',

@@ -10,7 +10,7 @@ const withRoom = (freeBytes: number, storage = 'thin'): NodeSpec => ({ storageRo
 
 /** Returns true if the turn of 103 began before that of 102 had ended. The first guest raises the number of turns to two. */
 function haveTurnsOverlapped({ program: { log } }: PoolSite): boolean {
-  const [begun, ended] = [log.indexOf('103 (two): inspect'), log.indexOf('102 (one): done')];
+  const [begun, ended] = [log.indexOf('103 (two): inspect'), log.search(/102 \(one\): (done|work remaining)/)];
   assert.ok(begun > 0 && ended > 0, log);
   return begun < ended;
 }
