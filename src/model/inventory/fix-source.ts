@@ -17,6 +17,8 @@ export interface ReleaseDate {
   readonly suite: string;
   readonly origin: string;
   readonly atMs: number;
+  /** True if apt reads it only for other architectures than the machine's. */
+  readonly isForeign?: boolean;
 }
 
 export interface AptSources {
@@ -52,6 +54,8 @@ export function findMissingAptSource(sources: AptSources, machine: string, nowMs
   if (universe.length > 0 && !universe.some(({ suite }) => /-(security|updates)$/.test(suite)))
     return { why: 'its security repository lacks the component universe', fix };
   const published = dates.filter((date) => own.some(({ suite, origin = '' }) => suite === date.suite && origin === date.origin));
+  if (published.length > 0 && published.every(({ isForeign }) => isForeign === true))
+    return { why: 'its security repository is for another architecture', fix };
   const newestMs = published.reduce((newest, { atMs }) => Math.max(newest, atMs), 0);
   if (published.length > 0 && nowMs - newestMs > maxReleaseAgeMs)
     return { why: `its security repository has published nothing since ${new Date(newestMs).toISOString().slice(0, 10)}`, fix };

@@ -434,8 +434,8 @@ indispensableHosts inherited injection installFailure installed installedAtS ins
 interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadTime isBookmark isCertain isChoice isCommandOnly
 isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred
 isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
-isExecutable isExpected isFailing isFinal isFolder isHealing isHeld isIn isInConfig isInstalled isInstalledByHand isKernel
-isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost isManual isMention isMigratedLive isMoved isNamed
+isExecutable isExpected isFailing isFinal isFolder isForeign isHealing isHeld isIn isInConfig isInstalled isInstalledByHand
+isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost isManual isMention isMigratedLive isMoved isNamed
 isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot
 isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged isProtected isQemuRolledBack isRecovering
 isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved

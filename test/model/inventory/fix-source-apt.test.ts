@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -40,7 +40,7 @@ function createMachine(context: TestContext, { os, sources, isNode }: Omit<Sourc
   };
   const publish = (folder: string, { origin, suite, components, codename = suite, ageDays = 1 }: Source): string => {
     const index = 'Package: a\nVersion: 1\nArchitecture: all\n';
-    const paths = components.split(' ').map((name) => `${name}/binary-amd64/Packages`);
+    const paths = components.split(' ').flatMap((name) => ['amd64', 'i386'].map((arch) => `${name}/binary-${arch}/Packages`));
     for (const path of paths) write(`${folder}/dists/${suite}/${path}`, index);
     const sums = paths.map((path) => ` ${createHash('sha256').update(index).digest('hex')} ${index.length} ${path}\n`).join('');
     const date = new Date(Date.now() - ageDays * 86_400_000).toUTCString().replace('GMT', 'UTC');
@@ -123,3 +123,10 @@ for (const [title, [set, why]] of Object.entries(others))
     run('sh', '-c', command.replace(uri, local.join()).replace('/etc/apt', `${root}/etc/apt`));
     assert.equal(judge(), undefined);
   });
+
+test('a security repository counts only for the architecture of the machine', { skip }, (context) => {
+  const { root, judge } = createMachine(context, { os: debian13, sources: [...debianBase, ...from('Debian', 'trixie-security')] });
+  const list = `${root}/etc/apt/sources.list`;
+  writeFileSync(list, readFileSync(list, 'utf8').replace(/^deb (?=.*security)/m, 'deb [arch=i386] '));
+  assert.equal(judge()?.why, 'its security repository is for another architecture');
+});
