@@ -42,6 +42,7 @@ const helps: readonly [argv: string, text: string][] = [
       undrain <node>        verify a drained node, and bring its guests back
       hold [node]           exclude a node or guest from runs until you release it
       unhold [node]         release a node or guest that was put on hold
+      dismiss <name...>     stop a machine's reminders until their cause changes
 
     When an update is bad:
       rollback <machine>    take back a guest's last update, or a node's kernel or

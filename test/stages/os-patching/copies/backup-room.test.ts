@@ -69,9 +69,10 @@ test('makes room for the save before a rollback', async () => {
 });
 
 test('rehearses the turn for which room will be made', async () => {
-  const { world, patch, print } = await createSite([110, 111, 112]);
+  const { site, world, patch, print } = await createSite([110, 111, 112]);
   await patch(110);
   await patch(111);
+  await site.passNights();
   publishPackages(world.guest(112).inside ?? assert.fail(), [securityFix]);
   world.storages.write('local', world.node('pve1'), 6 * GiB);
   await print('updates', '--refresh');
