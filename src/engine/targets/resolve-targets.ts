@@ -167,7 +167,7 @@ function resolveGroup(selector: GuestSelector, candidates: TargetCandidates): Ru
     headline: `the configuration selects no guest of ${word} for patching`,
     evidence: `${word} matches ${formatTruncatedList(unpatchedGuests)}`,
     advice: wouldHelp
-      ? `to patch them in every run, add this to the configuration: guests: { patch: { ${word}: true } }`
+      ? `to patch them in every run, add this to the configuration: guests: { patch: { ${word}: { snapshot: if-possible } } }`
       : rich`guests.patch excludes them; for one guest's reason: ${cmd`proxroll plan ${guests[0]?.vmid ?? ''}`}`,
   };
 }
@@ -210,7 +210,7 @@ function explainUnpatchedGuest(guest: PatchCandidate, { config }: TargetCandidat
     return {
       headline,
       evidence: '',
-      advice: `to patch it in every run, add this to the configuration: guests: { patch: { ${vmid}: ${name} } }`,
+      advice: rich`for the line that has it patched, with a snapshot or backup: ${cmd`proxroll guests ${vmid}`}`,
     };
   const expected = findGuestConfigByVmid(config, vmid)?.name;
   return {

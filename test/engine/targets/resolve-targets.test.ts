@@ -66,14 +66,17 @@ const cases: readonly (readonly [words: readonly string[], expected: string])[] 
     ['all'],
     'the target all is ambiguous | it can mean everything, or all guests | for everything, give no target; for the guests alone, use --stage guests',
   ],
-  [['tag:web', 'shop'], `the configuration does not select ct 112 (shop) for patching | to patch it ${add} { 112: shop } }`],
+  [
+    ['tag:web', 'shop'],
+    `the configuration does not select ct 112 (shop) for patching | for the line that has it patched, with a snapshot or backup: proxroll guests 112`,
+  ],
   [
     ['130'],
     'the configuration does not select vm 130 (renamed) for patching | guests.patch.130 expects the name former | to patch it in every run, change that entry to 130: renamed',
   ],
   [
     ['tag:test'],
-    `the configuration selects no guest of tag:test for patching | tag:test matches ct 112 (shop) | to patch them ${add} { tag:test: true } }`,
+    `the configuration selects no guest of tag:test for patching | tag:test matches ct 112 (shop) | to patch them ${add} { tag:test: { snapshot: if-possible } } }`,
   ],
   [['900'], 'vm 900 (debian) is a template | only running guests are patched | to list the guests: proxroll guests'],
   [['tag:db'], 'no guest matches the target tag:db | tags in use: test, web | correct the target, or assign the tag in Proxmox VE'],
