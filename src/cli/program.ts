@@ -62,6 +62,7 @@ export async function runCli(argv: readonly string[], environment: CliEnvironmen
 
 async function runCommand(argv: readonly string[], session: CliSession): Promise<{ readonly exit: ExitCode; readonly error?: JsonError }> {
   try {
+    if (argv.join(' ') === 'help all') buildCliProgram(session, allCommands).help();
     await buildCliProgram(session).parseAsync([...translateOldCommand(argv)], { from: 'user' });
     return { exit: session.exit };
   } catch (error) {
@@ -73,7 +74,7 @@ async function runCommand(argv: readonly string[], session: CliSession): Promise
   }
 }
 
-export function buildCliProgram(session: CliSession): Command {
+export function buildCliProgram(session: CliSession, commandGroups = everydayCommands): Command {
   const { out, err, version } = session.environment;
   const program = new Command('proxroll')
     .description('Patch a Proxmox VE server or cluster, and its guests.')
@@ -91,9 +92,9 @@ export function buildCliProgram(session: CliSession): Command {
       getOutHasColors: () => out.colour,
       getErrHasColors: () => err.colour,
     })
-    .configureHelp({ formatHelp: formatGroupedHelp })
+    .configureHelp({ formatHelp: (command, helper) => formatGroupedHelp(command, helper, commandGroups) })
     .exitOverride()
-    .addHelpText('after', `\nExit codes: ${exitCodes}.\nMore: proxroll help COMMAND, man proxroll`);
+    .addHelpText('after', `\nExit codes: ${exitCodes}.\nMore: proxroll help all, proxroll help COMMAND, man proxroll`);
   program.hook('preAction', (_program, command) => {
     session.isJson = hasJsonOption(command);
     const { config, debug } = program.opts<{ config?: string; debug?: true }>();
@@ -148,19 +149,26 @@ function addHelpHints(command: Command, name: string, session: CliSession): void
   for (const subcommand of command.commands) addHelpHints(subcommand, `${name} ${subcommand.name()}`, session);
 }
 
-/** The main help lists the commands by task, with the everyday ones first. */
-const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
-  ['Patch nodes and guests', ['setup', 'updates', 'plan', 'run', 'status', 'pause', 'resume', 'cancel', 'history', 'config']],
-  ['Work on a node, or skip it', ['drain', 'undrain', 'hold', 'unhold', 'dismiss']],
-  ['When an update is bad', ['rollback', 'reject']],
-  ['Before a run', ['check', 'why-not', 'explain', 'approve']],
-  ['During and after a run', ['web', 'changes', 'report', 'bundle']],
-  ['Set up guests, other machines and monitoring', ['guests', 'devices', 'key', 'trust', 'notify', 'metrics', 'service']],
+type CommandGroups = readonly (readonly [title: string, commands: readonly string[]])[];
+
+/** The main help has only these. */
+const everydayCommands: CommandGroups = [
+  ['Patch nodes and guests', ['setup', 'status', 'updates', 'plan', 'run', 'history']],
+  ['Leave something alone', ['hold', 'unhold', 'reject']],
+  ['When something is wrong', ['check', 'rollback', 'dismiss']],
+];
+
+const allCommands: CommandGroups = [
+  ...everydayCommands,
+  ['Control a run', ['approve', 'pause', 'resume', 'cancel']],
+  ['Work on a node', ['drain', 'undrain']],
+  ['Look closer', ['web', 'report', 'changes', 'why-not', 'explain', 'bundle']],
+  ['Set up more', ['config', 'guests', 'devices', 'key', 'trust', 'notify', 'metrics', 'service']],
   ['Try it without risk', ['demo', 'rehearse']],
 ];
 
 /** Groups the commands in the main help. The help of a subcommand keeps commander's default layout. */
-export function formatGroupedHelp(command: Command, helper: Help): string {
+function formatGroupedHelp(command: Command, helper: Help, commandGroups: CommandGroups): string {
   const defaultHelp = new Help();
   if (command.parent !== null) return defaultHelp.formatHelp(command, helper);
   const helperWithoutCommands = Object.assign(Object.create(helper) as Help, { visibleCommands: () => [] });
@@ -186,12 +194,5 @@ export function formatGroupedHelp(command: Command, helper: Help): string {
       names.flatMap((name) => all.filter((subcommand) => subcommand.name() === name)),
     ),
   );
-  const others = all.filter(
-    (subcommand) => subcommand.name() !== 'help' && !commandGroups.some(([, names]) => names.includes(subcommand.name())),
-  );
-  return [
-    defaultHelp.formatHelp(command, helperWithoutCommands),
-    ...grouped,
-    ...(others.length === 0 ? [] : [formatGroup('More', others)]),
-  ].join('\n');
+  return [defaultHelp.formatHelp(command, helperWithoutCommands), ...grouped].join('\n');
 }

@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Help } from 'commander';
+import type { CliEnvironment } from '../../src/cli/interfaces.ts';
+import { buildCliProgram } from '../../src/cli/program.ts';
+import { CliSession } from '../../src/cli/session.ts';
 import { runFakeCli } from './fake-environment.ts';
 
 function lines(text: string): string {
@@ -24,71 +28,29 @@ const helps: readonly [argv: string, text: string][] = [
     Patch nodes and guests:
       setup                 answer a few questions, and turn the timer on; repeat it
                             to add new guests
+      status                show whether all is well, and the current or last run
       updates [name]        show the pending updates of every node, guest and
                             machine, worst first
       plan [target...]      show what a run would do, what it would skip, and why
       run [target...]       show the plan, ask for confirmation, then start the run
                             and show its progress
-      status                show whether all is well, and the current or last run
-      pause                 pause the run after the current step
-      resume [run]          continue a paused or interrupted run, and watch it
-      cancel [run]          end the active or paused run, and undo its temporary
-                            changes
       history [run]         list or compare past runs, or a guest's updates
-      config                suggest, check or show the configuration
 
-    Work on a node, or skip it:
-      drain <node>          empty a node, so that you can work on it or power it off
-      undrain <node>        verify a drained node, and bring its guests back
+    Leave something alone:
       hold [node]           exclude a node or guest from runs until you release it
       unhold [node]         release a node or guest that was put on hold
-      dismiss <name...>     stop a machine's reminders until their cause changes
-
-    When an update is bad:
-      rollback <machine>    take back a guest's last update, or a node's kernel or
-                            package
       reject [package]      keep a version of a package off all machines, or list
                             the rejected ones
 
-    Before a run:
+    When something is wrong:
       check [target...]     check whether a run can start, and list any problems
                             that prevent it
-      why-not [name]        explain why a node or guest is skipped, and how to fix
-                            it
-      explain [code]        explain a check, pause or exit code, and how to fix the
-                            problem
-      approve [digest]      approve a plan for the next scheduled run
-
-    During and after a run:
-      web                   watch and control runs in a browser
-      changes               list the temporary changes that a run has made, and how
-                            to undo them manually
-      report [run]          show what a run did on each machine (default: the latest
-                            run)
-      bundle [run]          write an archive for a bug report, without secrets,
-                            addresses or guest names; node names stay
-
-    Set up guests, other machines and monitoring:
-      guests [vmid...]      list guests and their pending updates, and print the
-                            configuration lines that enable patching
-      devices [name]        list UniFi devices, and print the configuration lines
-                            that enable updates
-      key                   print the public ssh key for machines outside the
-                            cluster
-      trust <machine>       show a machine's ssh host key, or a controller's
-                            certificate, and trust it once you confirm
-      notify                test the notifications, or send the plan of the next run
-      metrics               inspect the nodes and print metrics for Prometheus
-      service               install or remove the systemd units, if proxroll was
-                            installed with npm
-
-    Try it without risk:
-      demo                  watch a run on a simulated five-node cluster
-      rehearse [target...]  simulate a run on a copy of this cluster, optionally
-                            with failures; changes nothing
+      rollback <machine>    take back a guest's last update, or a node's kernel or
+                            package
+      dismiss <name...>     stop a machine's reminders until their cause changes
 
     Exit codes: 0 ok, 1 bug, 2 usage, 3 blocked, 4 paused, 5 busy, 6 incomplete.
-    More: proxroll help COMMAND, man proxroll
+    More: proxroll help all, proxroll help COMMAND, man proxroll
     `,
   ],
   [
@@ -225,6 +187,16 @@ for (const command of [
     assert.match(out, new RegExp(`^Usage: proxroll ${command}`));
     assert.equal(exit, 0);
   });
+
+test('help all lists every command, and the main help at most twelve', async () => {
+  const listCommands = async (...argv: string[]) => (await runFakeCli(argv)).out.match(/(?<=^ {2})[a-z][a-z-]+/gm) ?? [];
+  const existing = new Help()
+    .visibleCommands(buildCliProgram(new CliSession({ version: '1.2.3' } as CliEnvironment)))
+    .map((command) => command.name());
+  assert.deepEqual([...(await listCommands('help', 'all')), 'help'].sort(), existing.sort());
+  assert.equal((await listCommands('--help')).length, 12);
+  assert.equal((await runFakeCli(['help', 'all'])).exit, 0);
+});
 
 test('prints the version on one line', async () => {
   for (const flag of ['--version', '-V']) assert.deepEqual(await runFakeCli([flag]), { exit: 0, out: '1.2.3\n', err: '', asked: [] });

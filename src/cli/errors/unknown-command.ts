@@ -8,6 +8,8 @@ const guessedCommands: readonly (readonly [guesses: string, command: string, not
   ['upgrade patch apply start install', 'run'],
   ['log logs', 'report', 'For the service log: journalctl -u proxroll'],
   ['reboot', 'run --reboot-only'],
+  ['init configure enable wizard', 'setup'],
+  ['mute silence snooze acknowledge ack', 'dismiss'],
   ['dry-run preview', 'plan'],
   ['simulate', 'rehearse'],
   ['doctor test verify', 'check'],
