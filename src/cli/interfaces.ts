@@ -352,6 +352,12 @@ export interface CliActions {
    * @throws CommandRefusedError if the rejection is for a machine that proxroll does not patch.
    */
   surveyVersions(request: Pick<Rejection, 'package' | 'version' | 'machine'>): Promise<PackageVersionsByMachine>;
+  /**
+   * Returns a machine's name as rejections store it, which is the VMID for a guest.
+   *
+   * @throws CommandRefusedError if several guests have that name.
+   */
+  resolveRejectedMachine(name: string): Promise<string>;
   /** Stores a rejection and returns it, unless it exists already. */
   reject(request: Pick<Rejection, 'package' | 'version' | 'machine' | 'reason'>): Promise<Rejection | undefined>;
   /** Removes rejections and returns them. */

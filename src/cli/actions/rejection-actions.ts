@@ -12,11 +12,14 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { findNamedGuest } from './hold-target.ts';
 
 export function createRejectionActions(
   runtime: Runtime,
   caller: string | undefined,
-): Pick<CliActions, 'listRejections' | 'surveyVersions' | 'reject' | 'liftRejections'> {
+): Pick<CliActions, 'listRejections' | 'resolveRejectedMachine' | 'surveyVersions' | 'reject' | 'liftRejections'> {
   const { shell, clock } = runtime.ports;
   return {
     listRejections: async () => {
@@ -26,6 +29,15 @@ export function createRejectionActions(
         list.isDamaged === true ? damagedRejectionsAdvice : rich`check the cluster file system: ${cmd`systemctl status pve-cluster`}`;
       throw new CommandRefusedError('it is unknown which versions are rejected, so no run can start', list.why, advice, Exit.blocked);
     },
+    resolveRejectedMachine: async (name) => {
+      // The rejections of a machine that is gone can still be listed and lifted.
+      const stored = valueOrDefault(await readRejections(shell), []);
+      if (/^\d+$/.test(name) || stored.some(({ machine }) => machine === name)) return name;
+      const [cluster, { config }] = [await discoverCluster(runtime), runtime];
+      const nodes = cluster.nodes.map((node) => node.name);
+      const isGuest = !nodes.includes(name) && listVmidsOfName(name, { config, nodes, guests: cluster.guests, stages: [] }).length > 0;
+      return isGuest ? `${findNamedGuest(name, cluster, config).vmid}` : name;
+    },
     surveyVersions: async ({ package: name, version, machine }) => {
       const all = listInventoryTargets(await discoverCluster(runtime), runtime.config).filter(({ row }) => row.enrolled);
       const targets = all.filter(({ row }) => machine === undefined || String(row.vmid ?? row.name) === machine);
@@ -33,7 +45,7 @@ export function createRejectionActions(
         throw new CommandRefusedError(
           `nothing was rejected: proxroll does not patch a machine ${machine ?? ''}`,
           `it patches ${formatShortList(all.map(({ row }) => row.title))}`,
-          "give --machine a guest's VMID, or the name of a node or another machine",
+          'give --machine the name of one of those',
         );
       return surveyPackageVersions(shell, targets, name, (machines) => assessRejection(version, [], machines).kind === 'matched');
     },

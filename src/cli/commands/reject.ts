@@ -40,12 +40,14 @@ export function addRejectCommand(program: Command, session: CliSession): void {
     .argument('[package]', 'a package, or a source package for everything that is built from it')
     .argument('[version]', "a version, or a pattern such as '10.1.*'")
     .option('--reason <text>', 'why the version is rejected; plans and reports show it')
-    .option('--machine <name>', "only for this machine: a guest's VMID, or the name of a node or another machine")
+    .option('--machine <name>', 'only for this guest, node or other machine')
     .option('--unlisted', 'reject a version that no package list has yet')
     .option('--lift', 'lift the rejections of this package, of this version, or of this machine')
     .option('--json', 'print the result as JSON')
-    .action((name: string | undefined, version: string | undefined, options: RejectOptions) => {
+    .action(async (name: string | undefined, version: string | undefined, given: RejectOptions) => {
       assertValidArguments(name, version);
+      const machine = given.machine && (await (await session.connectForRecords()).resolveRejectedMachine(given.machine));
+      const options = { ...given, ...omitUndefined({ machine }) };
       const isAdding = options.lift !== true && name !== undefined;
       if (!isAdding && (options.reason !== undefined || options.unlisted === true))
         throw new CommandRefusedError('--reason and --unlisted apply only to a new rejection', '', cmd`proxroll reject PACKAGE VERSION`);

@@ -174,3 +174,11 @@ test('says that a kernel rejection does not cover the next series, and prints a 
   await program.runs();
   assert.equal(program.world.node('pve1').runningKernel, '6.14.11-4-pve');
 });
+
+test("takes a guest's name to reject, list and lift", async () => {
+  const { text } = await createCluster();
+  assert.match(await text('reject', 'nginx', '1.26.3-3', '--machine', 'web'), /^nginx 1\.26\.3-3 is now rejected on 110\./);
+  assert.match(await text('reject', '--machine', 'web'), /nginx/);
+  await text('reject', '--lift', '--machine', 'web');
+  assert.equal(await text('reject'), 'No version is rejected.');
+});
