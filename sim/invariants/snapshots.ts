@@ -12,10 +12,12 @@ export function checkSnapshotLeftoversReported({ world, journal, config }: RunHi
   const last = events.at(-1);
   if (last?.type !== 'run.finished' && last?.type !== 'run.abandoned') return undefined;
   const names = events.flatMap((event) => (event.type === 'run.began' ? [`proxroll-${event.run}`] : []));
+  const awaitsRestart = (title: string): boolean =>
+    events.some((event) => event.type === 'node.done' && event.node === title && event.left.join().includes('a restart is due'));
   const reports = events.flatMap((event) => {
     if (event.type === 'warned') return event.advice === '' ? [] : [{ node: event.subject, left: [event.headline, event.advice] }];
-    if (event.type === 'copy.checked' && event.copy.retention?.reason === 'verified-update' && config.keep_snapshot_days > 0)
-      return [{ node: event.subject, left: [event.copy.name ?? ''] }];
+    if (event.type === 'copy.checked' && event.copy.retention?.reason === 'verified-update')
+      return config.keep_snapshot_days > 0 || awaitsRestart(event.subject) ? [{ node: event.subject, left: [event.copy.name ?? ''] }] : [];
     if (event.type === 'run.abandoned') return event.unfinished ?? [];
     return event.type === 'node.done' ? [event] : [];
   });

@@ -7,6 +7,8 @@
  * updates and a VM appear too.
  */
 import { parse } from 'yaml';
+import { readBackupStorage, readSnapshotDemand } from '../../../sim/invariants/configuration.ts';
+import { parseConfigText } from '../../../src/config/load.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 import type { OsSpec, WorldSpec } from '../../../sim/world/spec.ts';
 import type { SimulatedProgram } from '../../cli/simulated-program.ts';
@@ -103,10 +105,18 @@ function listGroundlessWarnings(announcement: Announcement | undefined, { world,
     const canCauseRestart = apt.pending.some(
       ({ origin, changelog, requestsReboot }) => /security/i.test(origin) || changelog.length > 0 || requestsReboot,
     );
-    return canCauseRestart || hasUpdateCommand(name, world.spec, config)
+    return canCauseRestart || (apt.pending.length > 0 && hasWayBack(name, world, config)) || hasUpdateCommand(name, world.spec, config)
       ? []
       : `${announcement.view} says that ${name} may restart, but no update of it can cause that`;
   });
+}
+
+/** A guest with a snapshot or backup restarts for the old code of any update. */
+function hasWayBack(name: string, world: SimulatedProgram['world'], text: string): boolean {
+  const [vmid, loaded] = [world.guests.all.find(({ title }) => title === name)?.vmid, parseConfigText(text, 'the test')];
+  if (vmid === undefined || !('config' in loaded)) return false;
+  const configured = { world, config: loaded.config };
+  return readSnapshotDemand(vmid, configured) !== 'none' || readBackupStorage(vmid, configured) !== undefined;
 }
 
 /** An `update` command belongs to the entry of one guest or machine, so that entry's key is the VMID or the name. */

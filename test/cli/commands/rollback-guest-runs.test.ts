@@ -210,7 +210,10 @@ for (const ending of ['rollback wiki --yes', 'updates wiki --accept', 'updates -
     await site.passNights();
     await call('updates --refresh');
     assert.equal(guest.snapshots.length, 1);
-    assert.match(await call('status --verbose'), /may be broken.*was not rolled back.*--accept.*proxroll rollback 110 --snapshot/);
+    assert.match(
+      await call('status --verbose'),
+      /may be broken.*was not rolled back.*proxroll dismiss 110.*proxroll rollback 110 --snapshot/,
+    );
     if (ending === 'updates --refresh') guest.snapshots = [];
     await call(ending);
     assert.doesNotMatch(await call('status --verbose'), /may be broken/);
