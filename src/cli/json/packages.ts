@@ -30,7 +30,17 @@ export const packageChanges = list(named('PackageChange', 'A package to install 
 
 export const withholdingFields: Fields<Pick<WithheldVersion, 'cause' | 'reason' | 'indirect'>> = {
   cause: [
-    oneOf('rejected', 'kernel-series', 'lead-node', 'not-approved', 'unavailable', 'failed-elsewhere', 'broken-repository', 'node-driver'),
+    oneOf(
+      'rejected',
+      'kernel-series',
+      'lead-node',
+      'not-approved',
+      'unavailable',
+      'failed-elsewhere',
+      'broken-repository',
+      'node-driver',
+      'damaged-guest',
+    ),
     'Why the version is withheld.',
   ],
   reason: [text, 'The explanation, which may be empty.'],

@@ -1,4 +1,4 @@
-/** Ends the suspicion against a node's updates once the guests that its turn has left damaged work on it again. */
+/** Ends the suspicion against a node's updates once the guests that its turn has left damaged work on it again, or are deleted. */
 import type { Runtime } from '../../engine/context/runtime.ts';
 import { readMachineRecords } from '../../engine/records/record-store.ts';
 import { readRun } from '../../engine/stored-runs/stored-runs.ts';
@@ -6,12 +6,14 @@ import { clearGuestFailures, listFailedReturns } from '../../gates/canaries/gues
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { isKnownToBeRunning } from '../../model/guests/guest.ts';
 import { listKernelRecords } from '../../model/kernels/update-trials.ts';
-import { valueOrDefault } from '../../model/query-result.ts';
 import { listUnpassedTurns } from '../../model/records/machine-record.ts';
 import { ignoreDiskFullError } from '../../ports/store.ts';
 import { changeUpdateTrials } from '../../stages/pve/discovery/kernels/update-trials.ts';
+import { forgetKernelWaysBack } from '../../gates/kernels/damaged-guests.ts';
 
 export async function clearFailuresOfRepairedGuests({ ports }: Runtime, cluster: ClusterState): Promise<void> {
+  if (!cluster.guests.known) return;
+  const guests = cluster.guests.value;
   const runs = new Set([
     ...listKernelRecords(cluster).flatMap(({ run, failure }) => (failure?.guests === undefined ? [] : run)),
     ...listFailedReturns(cluster).map(({ returnedInRun }) => returnedInRun),
@@ -25,12 +27,18 @@ export async function clearFailuresOfRepairedGuests({ ports }: Runtime, cluster:
       records.some((record) => record.guest?.vmid === vmid && !record.isGone && listUnpassedTurns(record).some((turn) => turn.run === run));
     // The record of a failure names only one guest of each kind, which stands for the others.
     if (unrecoveredGuests.some(({ vmid }) => isOpen(vmid))) continue;
-    const repaired = valueOrDefault(cluster.guests, []).filter(
-      (guest) => guest.node === node && isKnownToBeRunning(guest) && unrecoveredGuests.some(({ vmid }) => vmid === guest.vmid),
+    const settled = unrecoveredGuests.filter(({ vmid }) =>
+      guests.every((guest) => guest.vmid !== vmid || (guest.node === node && isKnownToBeRunning(guest))),
     );
+    // A guest that works on another node does not clear the kernel, but needs no way back either.
+    const isDown = guests.some((guest) => !isKnownToBeRunning(guest) && unrecoveredGuests.some(({ vmid }) => vmid === guest.vmid));
     await ignoreDiskFullError(
       changeUpdateTrials(ports, (trials) =>
-        clearGuestFailures(trials, cluster, (other, { vmid }) => other === node && repaired.some((guest) => guest.vmid === vmid)),
+        clearGuestFailures(
+          forgetKernelWaysBack(trials, (record) => record.run === run && !isDown),
+          cluster,
+          (other, { vmid }) => other === node && settled.some((guest) => guest.vmid === vmid),
+        ),
       ),
     );
   }

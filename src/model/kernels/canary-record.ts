@@ -12,6 +12,8 @@ export interface FailedGuest {
   readonly kind: GuestKind;
   /** True if it was running, but did not work as before. */
   readonly isUnresponsive?: true | undefined;
+  /** True if the run has ended with a problem for it, instead of pausing. */
+  readonly isLeftDamaged?: true | undefined;
 }
 
 interface CanaryPass {
@@ -28,6 +30,7 @@ export interface CanaryFailure extends Omit<CanaryPass, 'failure'> {
   /** The run in which the guest failed to return to its patched node. It is missing if the guest was restarted as a canary. */
   readonly returnedInRun?: string | undefined;
   readonly isUnresponsive?: FailedGuest['isUnresponsive'];
+  readonly isLeftDamaged?: FailedGuest['isLeftDamaged'];
   /** True if no run has installed this version on the node. */
   readonly isInstalledByHand?: true | undefined;
   /** All versions that the restart has tried, including this record's. The failure shows only that they do not work together. */

@@ -23,6 +23,8 @@ export interface KernelFailure {
   readonly silentAtMs?: number | undefined;
   /** The guests whose failure is the only evidence. The kernel is cleared when they work on it. */
   readonly guests?: readonly FailedGuest[] | undefined;
+  /** The kernel on which they last worked, until they are repaired or the node has returned to it. */
+  readonly workedOn?: string | undefined;
 }
 
 /** How long the lead node has run a kernel. Nobody can set the uptime, so a change of the clock does not shorten that. */

@@ -23,6 +23,7 @@ export type WithholdingCause =
   | 'not-approved'
   | 'unavailable'
   | 'failed-elsewhere'
+  | 'damaged-guest'
   | 'node-driver'
   | 'broken-repository';
 

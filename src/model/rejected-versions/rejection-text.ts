@@ -43,6 +43,11 @@ export const withholdingTexts: Readonly<Record<WithholdingCause, WithholdingText
     label: 'failed on other machines',
     describeRemedy: () => rich`repair the machines that it broke, or lift their rejections; to see those: ${cmd`proxroll reject`}`,
   },
+  'damaged-guest': {
+    label: 'waits for a damaged guest',
+    describeRemedy: () =>
+      rich`the wait ends when that guest works on its node again, or with a later version; to see the guest: ${cmd`proxroll status`}`,
+  },
   'node-driver': {
     label: "must match the node's driver",
     describeRemedy: () =>

@@ -117,10 +117,10 @@ corosync-qnetd corosync-quorumtool corosync.conf corosynclinks correct correctly
 counting counts cover covers cp cpu cpus cputype crash crashed crashes crashing create created created-by creates createtxg
 createunparsableoutputerror creation credentials crit critical crm-command cron crs crypt-luks crypto cryptsetup cryptsetup-keys.d
 crypttab csv ct ctime curl current currently custom cut cve cves cwd cyan cycle d d93fb3c9c24d451a97cea615ce59c00b da-f daemon
-daemon-reload daemon.err daemon_old_version daemons daily damage damaged dashboard_debug data data-raw data-server database
-databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion date dates
-datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts deadline
-deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
+daemon-reload daemon.err daemon_old_version daemons daily damage damaged damaged-guest dashboard_debug data data-raw data-server
+database databases datacenter datacenter.cfg datallowconn dataset datastore datastore.prune datastores datcollate datcollversion
+date dates datname day days db db3 dbus dbus-broker dc dcf dd deactivate_proxlb deactivate_rebalance deactivating dead_hosts
+deadline deadlines.drain deadlines.guest deadlines.reboot deadlines.rejoin deadlines.run deadlines.update deb deb-src deb12
 debconf-set-selections debian debian-archive-keyring debian-based debian_frontend debug debuglevel decide decide-again decided
 decides decision decisions declared declined decrypt_keyctl deep default default-release defaults defined degraded degraded-pool
 del delay delayed delete deleted deleted-runs.json deletes deleting delivered delnode delsnapshot demo deny departure depend
@@ -435,21 +435,21 @@ interruptsClients ip is isActive isAfterShortWindow isAgentGivenUp isAway isBadT
 isComplete isConfiguration isContainer isCorrupt isCounted isCutShort isDamaged isDebianPackageInstalled isDeclined isDeferred
 isDelay isDirectStart isDoubt isDowngrade isDynamic isEarlierDamage isEmphasized isEmptyGroup isEqual isErasureCoded isEverything
 isExecutable isExpected isFailing isFinal isFolder isForeign isHealing isHeld isIn isInConfig isInstalled isInstalledByHand
-isKernel isKexecOff isLasting isLeftInstalled isLive isLocal isLockedDown isLost isManual isMention isMigratedLive isMoved isNamed
-isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage isOwnReboot
-isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged isProtected isQemuRolledBack isRecovering
-isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested isReserved isResolved
-isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine isSavePartial isSaved isShutdownScheduled isShuttingDown
-isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot isStopped isSudoRefusal isSystemdRunning isTargetSuspect
-isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown isUnresponsive isUnverified isUnwatched isUp
-isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepDays keeping keepsPin keepsRunning
-keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore kernelBytes kernelDecisions
-kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels lackedSnapshotSpace lacks
-lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease lastListRefresh
-lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead leadDays
-leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links listed
-listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain lrmAgeS
-lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
+isKernel isKexecOff isLasting isLeftDamaged isLeftInstalled isLive isLocal isLockedDown isLost isManual isMention isMigratedLive
+isMoved isNamed isNewestBackup isNode isObstacle isOnHold isOnlyHalfInstalled isOnlyRebalancing isOutOfSupport isOutage
+isOwnReboot isPinnedSelection isPlanChange isPlanned isPoolShort isPreparing isPresent isPrivileged isProtected isQemuRolledBack
+isRecovering isRefresh isRefreshFailing isRegex isRejectedInstall isRemainingWork isRepeated isRequestQueued isRequested
+isReserved isResolved isRestartDue isRestored isRetry isRollback isRollbackLockedOut isRoutine isSavePartial isSaved
+isShutdownScheduled isShuttingDown isSizedByUsage isSkippedForFault isSnapshotInTheWay isStartedByReboot isStopped isSudoRefusal
+isSystemdRunning isTargetSuspect isThere isTimerOn isTimetableNew isUnattended isUnconfirmed isUndone isUnknown isUnresponsive
+isUnverified isUnwatched isUp isUpdateBlamed isVoting isWait isWayOut isWindows isWithdrawn job journal jumpMs keepDays keeping
+keepsPin keepsRunning keepsSnapshot kept keptBack keptBackFixes keptKernel keptRunning keptSnapshots kernel kernelBefore
+kernelBytes kernelDecisions kernelErrors kernelPin kernelPinAge kernelSeries kernelSeriesDays kernels key kind known label labels
+lackedSnapshotSpace lacks lacksAgent lacksApproval lacksHaTarget lacksShutdownPolicy lastEntryMs lastKnownCounts lastKnownRelease
+lastListRefresh lastPatchedAtMs lastRun lastRunAtMs lastRunningAtMs lastSuccessAtMs lastSuccessMs lastSyncS lateRestart lead
+leadDays leadNodeTrial leavesReboot left leftByApproval leftMinutes leftOut leftovers level limit limits lines link linkMbit links
+listed listedAtMs listsFetchedAtMs live loadState loaded loadedDrivers loader local lock login longestBootMs lookedAtMs lostDrain
+lrmAgeS lrmMode lrmState mac machine machines macs made maintenanceNode maintenanceRequested managed managers manualNode
 manualRestartAdvice mapped mapping mappings margin margins marksNoFixes master masterAgeS matchers matches maxProtectedBackups
 maxWorkers mayBeOrdinary mayHaveAlerted mayHaveBackupJobs mayHaveEndedEarlier mayJoinPlan mayStop mdArrays means members
 membership memory memoryBytes messageAtMs metadataBytes metadataPercent method microcode migrationNetwork minSize minuteOfDay
@@ -498,7 +498,8 @@ updatePendingSinceMs updateTrials updates upgrade upid uplink uptimeMs uptimeS u
 usedReservationBytes usedShares user usuallyS uuid v value verdicts version versionId versions vmProcesses vmid vmidChanges vmids
 vncClipboard volume volumeGroup volumes voteLossDelayMs votes waitingFor waitingKernels waitsFor waitsForSeries wanted warnings
 wasInUse wasShutDown wasTimerOff watchdogStays watchedMs wave wayBack web weeks wereInstalled what who wholeBefore why whyUnknown
-windows withheld withheldCommand without withoutSave withoutSnapshot word words work workloads worsening wrong zfs zfsPools
+windows withheld withheldCommand without withoutSave withoutSnapshot word words work workedOn workloads worsening wrong zfs
+zfsPools
 `;
 
 export const sourceOutputWords: string = `

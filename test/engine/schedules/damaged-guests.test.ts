@@ -64,12 +64,92 @@ test('no other node gets the kernel until the guest works on it', async () => {
   const repair = failAtStart(site);
   await site.until(10, '09:00');
   assert.deepEqual(site.listPauses(), []);
-  const blocker = /kernel 6\.14\.11-9-pve has failed on pve2, and pve1 would boot it/;
+  const wait = /waits for a damaged guest: proxmox-kernel-6\.14\.11-9-pve/;
   await site.until(11);
-  assert.match((await site.type('check')).output, blocker);
+  assert.match((await site.type('plan')).output, wait);
   repair();
   await site.until(12);
-  assert.doesNotMatch((await site.type('check')).output, blocker);
+  assert.doesNotMatch((await site.type('plan')).output, wait);
+});
+
+const nightlySettings = 'guests.patch: { type:ct: true }\nschedules: { nightly: { schedule: [daily 04:00] } }';
+
+/** Lets container 110 fail after kernel 101, and its single server go on to kernel 102. */
+async function installTwoKernelsAfterDamage() {
+  const site = await installUnattended({ nodes: { pve1: {} } }, settings, nightlySettings);
+  const repair = failAtStart(site);
+  for (const day of [10, 11]) {
+    site.repositories.publishKernel();
+    await site.until(day, '09:00');
+  }
+  return { ...site, repair };
+}
+
+test('a late rollback returns to the kernel on which the guest last worked, and is not advised again', async () => {
+  const site = await installTwoKernelsAfterDamage();
+  assert.match((await site.type('status')).output, /take pve1 back to\s+6\.14\.11-4-pve:\s+proxroll rollback pve1\n/);
+  const { output } = await site.type('rollback pve1 --yes');
+  assert.match(output, /pins kernel 6\.14\.11-4-pve instead of 6\.14\.11-102-pve/);
+  assert.match(output, /rejects .*6\.14\.11-101.*6\.14\.11-102/s);
+  const sent = site.messages.length;
+  await site.until(11, '11:00');
+  const texts = JSON.stringify([site.messages.slice(sent), await site.type('status')]);
+  assert.match(texts, /pve1 was taken back to kernel 6\.14\.11-4-pve, so repair the guest/i);
+  assert.doesNotMatch(texts, /proxroll rollback pve1|other nodes/);
+});
+
+test('once the guest is repaired, a rollback takes back only the latest kernel', async () => {
+  const site = await installTwoKernelsAfterDamage();
+  site.repair();
+  await site.type('updates --refresh');
+  assert.match((await site.type('rollback pve1 --dry-run')).output, /pins kernel 6\.14\.11-101-pve instead of 6\.14\.11-102-pve/);
+});
+
+test('only the suspect versions wait for a damaged guest, and its problem is the only alarm', async () => {
+  const site = await installUnattended({ nodes: { pve1: {}, pve2: {}, pve3: {} } }, settings, nightlySettings);
+  const { world, repositories } = site;
+  const pve2 = world.node('pve2');
+  const listVersions = () => ['proxmox-kernel-6.14', 'pve-container'].map((name) => pve2.apt.installed.get(name));
+  const repair = failAtStart(site);
+  pve2.apt.lockedBy = { pid: 4242, program: 'apt' };
+  repositories.publishKernel();
+  repositories.publish([world.node('pve1'), pve2, world.node('pve3')], { name: 'pve-container', to: '6.9.1' });
+  const before = listVersions();
+  await site.until(10, '09:00');
+  assert.match((await site.type('status --verbose')).output, /proxroll updates 110 --accept/);
+
+  pve2.apt.lockedBy = undefined;
+  const sent = site.messages.length;
+  repositories.publishSecurityFix('sudo');
+  await site.until(11, '09:00');
+  const fixes = ['pve1', 'pve2', 'pve3'].map((node) => world.node(node).apt.installed.get('sudo'));
+  assert.deepEqual([fixes, listVersions()], [['3.5.4-102', '3.5.4-102', '3.5.4-102'], before]);
+  assert.deepEqual(
+    site.messages.slice(sent).filter(({ severity }) => severity !== 'info'),
+    [],
+  );
+
+  repair();
+  await site.until(13, '09:00');
+  assert.deepEqual(listVersions(), ['6.14.11-101', '6.9.1']);
+});
+
+test('a node that has already installed the suspect kernel gets its fixes, but no reboot', async () => {
+  const site = await installUnattended({ nodes: { pve1: {}, pve2: {}, pve3: {} } }, settings, nightlySettings);
+  const { world, repositories, program } = site;
+  const pve2 = world.node('pve2');
+  failAtStart(site);
+  pve2.apt.lockedBy = { pid: 4242, program: 'apt' };
+  repositories.publishKernel();
+  await site.until(10, '09:00');
+  pve2.apt.lockedBy = undefined;
+  await program.clock.drive(world.execute(pve2, ['apt-get', '-y', 'dist-upgrade']), 3_600_000);
+  assert.equal(pve2.apt.installed.get('proxmox-kernel-6.14'), '6.14.11-101');
+  const { boots } = pve2;
+  repositories.publishSecurityFix('sudo');
+  await site.until(11, '09:00');
+  const fixes = ['pve1', 'pve2', 'pve3'].map((node) => world.node(node).apt.installed.get('sudo'));
+  assert.deepEqual([fixes, pve2.boots], [['3.5.4-102', '3.5.4-102', '3.5.4-102'], boots]);
 });
 
 test('containers that do not start on a single server leave problems, and cast doubt on its kernel', async () => {

@@ -52,6 +52,7 @@ type CleanUpHostKind = 'node' | 'machine';
 export const createPackageCleanUpHandler = <S extends { readonly node: string; readonly kernelBefore?: string }>(
   hostKind: CleanUpHostKind,
   getMode: (step: S, context: RunContext) => CleanUpMode,
+  listWaysBack: (step: S, context: RunContext) => readonly string[] = () => [],
 ): StepHandler<S, CleanUpSelection> => ({
   remember: async (step, context) => {
     const shell = getHostShell(context, step.node);
@@ -59,7 +60,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
     const unneeded =
       what === 'none' || what === 'autoclean'
         ? { removes: [], keeps: [] }
-        : await selectUnneededPackages(shell, hostKind, what, step.kernelBefore);
+        : await selectUnneededPackages(shell, hostKind, what, step.kernelBefore, listWaysBack(step, context));
     if (context.runtime.config.unattended_upgrades === 'leave') return unneeded;
     const unwanted = await runQuery(shell, packagesOwningFilesQuery([unattendedUpgradesProgram]));
     const all = [...unneeded.removes, ...unwanted];
@@ -112,13 +113,14 @@ async function selectUnneededPackages(
   hostKind: CleanUpHostKind,
   scope: KernelRetentionCriteria['scope'],
   kernelBefore: string | undefined,
+  waysBack: readonly string[],
 ): Promise<CleanUpSelection> {
   const { removals } = await runQuery(shell, unusedPackagesQuery());
   const kernels = removals.some(isKernelPackage) ? await readInventory(shell, hostKind) : undefined;
   const packagesInUse = scope === 'kernels' ? [] : await listPackagesInUse(shell);
   const { removes, keeps } = await planPackageCleanUp(
     removals,
-    { scope, kernels, kernelBefore, packagesInUse },
+    { scope, kernels, kernelBefore, waysBack, packagesInUse },
     { autoremove: (kept) => runQuery(shell, unusedPackagesQuery(kept)), remove: (names) => runQuery(shell, removalSimulationQuery(names)) },
   );
   return { removes, keeps };

@@ -19,6 +19,8 @@ export interface KernelRetentionCriteria {
   readonly kernels: KernelInventory | undefined;
   /** This kernel was running before the run rebooted the machine. */
   readonly kernelBefore: string | undefined;
+  /** Damaged guests last worked on these kernels. */
+  readonly waysBack?: readonly string[];
   /** These packages own a running program or service, which apt does not take into account. */
   readonly packagesInUse: readonly string[];
 }
@@ -73,10 +75,10 @@ export function isKernelPackage(name: string): boolean {
 
 function listRemovablePackages(
   names: readonly string[],
-  { kernels, kernelBefore, packagesInUse }: KernelRetentionCriteria,
+  { kernels, kernelBefore, waysBack = [], packagesInUse }: KernelRetentionCriteria,
 ): readonly string[] {
   const essential = findForbiddenPackageRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
-  const staying = kernels && listRetainedKernels(kernels, kernelBefore, names);
+  const staying = kernels && [...listRetainedKernels(kernels, kernelBefore, names), ...waysBack];
   return names.filter((name) => {
     if (essential.includes(name) || packagesInUse.includes(stripArchitecture(name))) return false;
     const version = parseKernelVersion(name);

@@ -87,8 +87,8 @@ async function readCluster(
     findDamagingTurn(findMachineRecord(stored.machines, name))?.verdict === 'broken' ? name : [],
   );
   const openShutdownVmids = stored.machines.flatMap(({ guest, ignoredShutdown }) => (guest && ignoredShutdown ? guest.vmid : []));
+  const kernelWaits = new KernelWaits(runtime, previous, lead, await readRecordedTrials(runtime.ports.store));
   const rejectionsRead = readRejections(shell);
-  const kernelWaits = new KernelWaits(runtime, previous, lead);
   const [{ quorum, configured }, view, tasks, ceph, { lock, resolvers }, nodes, network, alertmanager, rejections] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
     // A run that has seen the HA state may be moving guests, and must not go on without it.

@@ -132,6 +132,8 @@ export function findRemainingObstacle(
 
 /** The list is empty if the blocker stops all node work. */
 export function listAffectedNodes(blocker: Finding, cluster: ClusterState): readonly string[] {
+  // A kernel that is suspected only of a guest's damage has not failed any node.
+  if (blocker.check === 'failed-kernel' && blocker.guests !== undefined) return [blocker.subject];
   if (skipsByCheck[blocker.check] === undefined) return [];
   // Of HA's problems, only a guest in the state `error` leaves the other nodes safe to patch.
   if (blocker.check === 'ha' && (blocker.guests === undefined || !/^(vm|ct):/.test(blocker.subject))) return [];

@@ -4,6 +4,8 @@ import { compareVersions } from '../../../model/packages/version.ts';
 import { buildKernelRollbackRequest, formatRollbackCommand, type KernelRollback } from '../../../model/run/rollback.ts';
 import { refuse, type RollbackRefusal } from './refusal.ts';
 import { cmd, rich, type RichText } from '../../../model/text/rich-text.ts';
+import type { KernelWayBack } from '../../../gates/kernels/damaged-guests.ts';
+import { getKernelRejectionTarget } from '../../../model/rejected-versions/rejection.ts';
 
 export interface KernelRollbackFacts {
   readonly node: string;
@@ -13,6 +15,8 @@ export interface KernelRollbackFacts {
   readonly rejected: readonly string[];
   /** The kernels that are on record as having failed on any node. */
   readonly failed: readonly string[];
+  /** The kernels on which the node's damaged guests last worked, oldest first. */
+  readonly waysBack?: readonly KernelWayBack[];
   /** The bad kernel, if the operator has named it. */
   readonly named?: string | undefined;
   /** True if the pin is the fallback of a trial boot that the replaced run has begun. */
@@ -41,13 +45,26 @@ export function chooseKernelRollback(facts: KernelRollbackFacts): KernelRollback
       rich`to go back further: ${formatCommand(node, running)}`,
     );
   }
-  const refusal = named === undefined ? undefined : refuseUnusedKernel(named, facts);
+  const { waysBack = [] } = facts;
+  // Advice may name a suspect that the node has left for a later kernel, on which the guest is still damaged.
+  const isOvertaken = waysBack.some(({ suspect }) => suspect === named && compareVersions(suspect, running) < 0);
+  const refusal = named === undefined || isOvertaken ? undefined : refuseUnusedKernel(named, facts);
   if (refusal !== undefined) return refusal;
-  const from = named ?? findBadKernel(installed, facts);
-  const older = installed.filter((release) => compareVersions(release, from) < 0 && !rejected.includes(release));
+  const from = (isOvertaken ? undefined : named) ?? findBadKernel(installed, facts);
+  // A later kernel that is named, or that has failed in another way, is taken back by itself.
+  const isOwnMatter = (named === from || facts.failed.includes(from)) && !isOvertaken;
+  const workedOn = waysBack.find(
+    (way) =>
+      compareVersions(way.workedOn, running) < 0 &&
+      (!isOwnMatter || (named === undefined ? waysBack : [way]).some(({ suspect }) => suspect === from)),
+  )?.workedOn;
+  const older = installed.filter(
+    (release) => compareVersions(release, from) < 0 && compareVersions(release, workedOn ?? release) <= 0 && !rejected.includes(release),
+  );
+  if (workedOn !== undefined && !older.includes(workedOn)) return refuseLostKernel(workedOn, facts);
   // After a failed boot the node is already back on its old kernel, and only has to stay there.
   const hasFallenBack = older.includes(running);
-  const to = hasFallenBack ? running : (facts.ranBefore.find((release) => older.includes(release)) ?? older[0]);
+  const to = hasFallenBack ? running : (workedOn ?? facts.ranBefore.find((release) => older.includes(release)) ?? older[0]);
   const command = formatCommand(node, named);
   if (to === undefined)
     return refuse(
@@ -85,6 +102,17 @@ function refuseUnusedKernel(named: string, { node, kernel }: KernelRollbackFacts
     return refuse(`kernel ${named} is not installed on ${node}`, `installed: ${installed.join(', ')}`, advice);
   if (compareVersions(named, running) > 0) return undefined;
   return refuse(`${node} has already left kernel ${named}`, `it runs ${running}, and will boot ${expected}`, advice);
+}
+
+function refuseLostKernel(workedOn: string, { node, named, rejected }: KernelRollbackFacts): RollbackRefusal {
+  const [evidence, remedy] = rejected.includes(workedOn)
+    ? ['that kernel is rejected', rich`allow it: ${cmd`proxroll reject --lift ${getKernelRejectionTarget(workedOn).package}`}`]
+    : ['that kernel is no longer installed', rich`on ${node}: ${cmd`apt-get install proxmox-kernel-${workedOn}-signed`}`];
+  return refuse(
+    `${node} cannot return to kernel ${workedOn}, on which its damaged guest last worked`,
+    evidence,
+    rich`${remedy}; then: ${formatCommand(node, named)}`,
+  );
 }
 
 function formatCommand(node: string, badKernel: string | undefined): RichText {

@@ -40,6 +40,7 @@ import { listNodesWithout, withNodeSettings } from '../../../config/node-setting
 import { findWave } from '../../../engine/journal/turn-waves.ts';
 import type { RunConfig } from '../../../config/run-config.ts';
 import { rich } from '../../../model/text/rich-text.ts';
+import { listKernelWaysBack } from '../../../gates/kernels/damaged-guests.ts';
 
 /** Returns the rollback, or the blocking finding that says why there can be none. */
 export async function resolveRollback(runtime: Runtime, request: RollbackRequest): Promise<Rollback | Finding> {
@@ -76,7 +77,11 @@ async function resolveOrRefuse(runtime: Runtime, request: RollbackRequest): Prom
   const shell = { shell: runtime.ports.shell, host: buildNodeConnectionTarget(node, cluster.ownNode) };
   const named = findNamedKernel(request);
   const rollback = await (request.package === undefined || named !== undefined
-    ? resolveKernel(shell, host.facts, cluster, history, { named, failed: listFailedKernels(cluster, config) })
+    ? resolveKernel(shell, host.facts, cluster, history, {
+        named,
+        failed: listFailedKernels(cluster, config),
+        waysBack: listKernelWaysBack(name, cluster),
+      })
     : resolvePackage(shell, request.package, host.facts, cluster, history));
   if (rollback.kind === 'refused' || history.replaced === undefined) return rollback;
   return { ...rollback, ...describeInheritance(history.replaced, rollback, cluster) };
@@ -108,7 +113,7 @@ async function resolveKernel(
   facts: HostFacts,
   { rejections = knownValue([]) }: ClusterState,
   { ranBefore, replaced }: NodeHistory,
-  evidence: Pick<KernelRollbackFacts, 'named' | 'failed'>,
+  evidence: Pick<KernelRollbackFacts, 'named' | 'failed' | 'waysBack'>,
 ): Promise<Rollback | RollbackRefusal> {
   const node = shell.host.name;
   const [kernel, known] = [unwrapQueryResultOrThrow(facts.kernel), unwrapQueryResultOrThrow(rejections)];
@@ -125,12 +130,18 @@ async function resolveKernel(
   });
   if (choice.kind === 'refused') return choice;
   const [bad, good] = [getKernelRejectionTarget(choice.from), getKernelRejectionTarget(choice.to)];
-  const rejects = await listVersionsToReject(shell, bad, good.version);
+  const listed = await listVersionsToReject(shell, bad, good.version);
+  // A suspect between the two may be of another series, or no longer be offered.
+  const passed = (evidence.waysBack ?? [])
+    .filter(({ suspect }) => compareVersions(suspect, choice.to) > 0 && compareVersions(suspect, choice.from) < 0)
+    .map(({ suspect }) => getKernelRejectionTarget(suspect))
+    .filter((one) => !listed.some((other) => other.package === one.package && other.version === one.version));
+  const rejects = [...passed, ...listed];
   return {
     ...choice,
     node,
     rejects,
-    ...(evidence.named === undefined ? {} : { isNamed: true }),
+    ...(evidence.named === choice.from ? { isNamed: true } : {}),
     ...(kernel.running === choice.to ? { runsPreviousKernel: true } : {}),
   };
 }

@@ -8,7 +8,7 @@ import { formatPackageRollbackAdvice, formatPackageVersions } from '../../../gat
 import { formatKernelRollbackAdvice } from '../../../gates/kernels/failed-kernels.ts';
 import { clearGuestFailures, isKernelRunning, listFailedReturns } from '../../../gates/canaries/guest-failures.ts';
 import type { FailedGuest } from '../../../model/kernels/canary-record.ts';
-import { listKernelRecords } from '../../../model/kernels/update-trials.ts';
+import { listKernelRecords, type KernelRecord } from '../../../model/kernels/update-trials.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';
 import { formatList } from '../../../model/text/format.ts';
@@ -16,6 +16,11 @@ import { isGuestUp } from '../discovery/guests/live-guests.ts';
 import { changeUpdateTrials, readUpdateTrials } from '../discovery/kernels/update-trials.ts';
 import { readRemainingSuspects } from '../steps/return/return-records.ts';
 import { joinText } from '../../../model/text/rich-text.ts';
+import { updateMachineRecords } from '../../../engine/records/record-store.ts';
+import { forgetKernelWaysBack } from '../../../gates/kernels/damaged-guests.ts';
+import { compareVersions } from '../../../model/packages/version.ts';
+import { toAdviceSteps } from '../../../model/text/advice-steps.ts';
+import { formatRollbackCommand } from '../../../model/run/rollback.ts';
 
 /** A guest that the rollback has just started needs time to boot. */
 const bootTimeoutMs = 2 * 60_000;
@@ -38,7 +43,30 @@ export async function reviewSuspectsAfterRollback(context: RunContext): Promise<
   await changeUpdateTrials(context.runtime.ports, (trials) =>
     clearGuestFailures(trials, context.getClusterState(), (other, { vmid }) => other === node && works.get(vmid) === true),
   );
+  if (rollback.kind === 'kernel') await endWaysBack(node, rollback.to, context);
   await warnOfRemainingSuspects(node, context);
+}
+
+/** Once the node is back on the kernel on which its guests last worked, their problems must no longer advise that rollback. */
+async function endWaysBack(node: string, kernel: string, { runtime: { ports } }: RunContext): Promise<void> {
+  const isTaken = ({ node: other, failure }: KernelRecord): boolean =>
+    other === node && failure?.workedOn !== undefined && compareVersions(kernel, failure.workedOn) <= 0;
+  const runs = listKernelRecords({ updateTrials: await readUpdateTrials(ports.store) })
+    .filter(isTaken)
+    .map(({ run }) => run);
+  if (runs.length === 0) return;
+  const advice = toAdviceSteps(`${node} was taken back to kernel ${kernel}, so repair the guest if it still fails`);
+  await updateMachineRecords(ports, (records) =>
+    records.map((record) => ({
+      ...record,
+      unverified: record.unverified?.map((turn) =>
+        runs.includes(turn.run) && turn.advice.some(({ command }) => command === String(formatRollbackCommand({ node })))
+          ? { ...turn, advice }
+          : turn,
+      ),
+    })),
+  );
+  await changeUpdateTrials(ports, (trials) => forgetKernelWaysBack(trials, isTaken));
 }
 
 /** A guest that did not respond is compared with its baseline from the run in which it failed. */
@@ -70,7 +98,8 @@ async function warnOfRemainingSuspects(node: string, context: RunContext): Promi
   const titles = guests.map((guest) => formatGuestTitle(known.find(({ vmid }) => vmid === guest.vmid) ?? { ...guest, name: '' }));
   const suspects = [...kernels.map(({ kernel }) => `kernel ${kernel}`), ...updates.map((update) => formatPackageVersions([update]))];
   const names = formatList([...new Set(titles)]);
-  const headline = `the rollback has not shown that ${names} can work there, so the other nodes do not get ${suspects.join(', ')}`;
+  const consequence = context.getClusterState().nodes.length > 1 ? `, so the other nodes do not get ${suspects.join(', ')}` : '';
+  const headline = `the rollback has not shown that ${names} can work there${consequence}`;
   const advice = joinText(
     [
       `try ${names} on ${node} again`,

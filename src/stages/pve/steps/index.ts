@@ -26,6 +26,7 @@ import { readPartialAptUpgrade } from '../../debian/partial-upgrade.ts';
 import { withLrmDeadlockRecovery } from './ha/lrm-deadlock.ts';
 import { recordNodeRefresh, tolerateVendorRepositories } from './refresh.ts';
 import { restoreAutostartHandler } from './reboot/suspend-autostart.ts';
+import { listKernelWaysBack } from '../../../gates/kernels/damaged-guests.ts';
 
 export const pveStepHandlers: NodeStepHandlers = {
   refresh: createAptRefreshHandler<Step>(async (step, context) => {
@@ -56,7 +57,11 @@ export const pveStepHandlers: NodeStepHandlers = {
     recheck: repeatNodeChecksUnlessRebooted,
     needsRecheck: mayBeMissingQuorumVotes,
   }),
-  'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
+  'clean-up': createPackageCleanUpHandler(
+    'node',
+    ({ what }) => what,
+    ({ node }, context) => listKernelWaysBack(node, context.getClusterState()).map(({ workedOn }) => workedOn),
+  ),
   'try-kernel': armKernelTrialBootHandler,
   reboot: rebootHandler,
   manual: manualMaintenanceHandler,

@@ -51,6 +51,7 @@ const cases: readonly (readonly [
   ['keeps the kernel of the next boot', kernels({ expected: '6.8.12-9-pve' }), [image('6.17.9-1')], [image('6.8.12-9')]],
   ['keeps the newest older kernel as a fallback', {}, [image('6.14.8-2'), image('6.14.11-4')], [image('6.17.2-1'), headers('6.17.2-1')]],
   ['keeps the kernel from before the reboot', { kernelBefore: '6.14.8-2-pve' }, [image('6.14.11-4')], [image('6.14.8-2')]],
+  ['keeps the kernel on which a damaged guest last worked', { waysBack: ['6.14.8-2-pve'] }, [image('6.14.11-4')], [image('6.14.8-2')]],
   [
     'keeps selected kernels',
     kernels({ selected: ['6.14.8-2-pve', '6.8.12-9-pve'] }),

@@ -5,6 +5,7 @@ import { chooseKernelRollback, type KernelRollbackFacts } from '../../../../src/
 
 const [oldest, older, newest] = ['6.14.8-2-pve', '6.14.11-4-pve', '6.17.4-2-pve'];
 const rollbackPin = { kernel: older, badKernel: newest, atMs: 0 };
+const damage = { failed: [older], ranBefore: [older, oldest], waysBack: [{ suspect: older, workedOn: oldest }] };
 
 type Row = readonly [title: string, kernel: Partial<KernelFacts>, facts: Partial<KernelRollbackFacts>, expected: object | RegExp];
 
@@ -81,6 +82,27 @@ const rows: readonly Row[] = [
     { running: older, expected: older, pinned: true, rollbackPin },
     { named: older, rejected: [newest] },
     { from: older, to: oldest },
+  ],
+  ['returns to the kernel on which a damaged guest last worked', {}, damage, { from: newest, to: oldest }],
+  ['does so if the suspect is named, although the node has left it', {}, { ...damage, named: older }, { from: newest, to: oldest }],
+  ['takes back only a later kernel that is named', {}, { ...damage, named: newest }, { from: newest, to: older }],
+  [
+    'takes back only a later kernel that did not boot',
+    { running: older },
+    { ...damage, failed: [older, newest] },
+    { from: newest, to: older },
+  ],
+  [
+    "refuses if a damaged guest's kernel is gone",
+    { installed: [newest, older] },
+    damage,
+    /cannot return to kernel 6\.14\.8-2-pve.*no longer installed/,
+  ],
+  [
+    "refuses if a damaged guest's kernel is rejected",
+    {},
+    { ...damage, rejected: [oldest] },
+    /cannot return to kernel 6\.14\.8-2-pve.*is rejected/,
   ],
   ['never returns to a debug kernel', { installed: [newest, '6.14.11-4-pve-dbg'] }, {}, /no earlier kernel/],
   ['refuses a running debug kernel', { running: '6.17.4-2-pve-dbg' }, {}, /does not run a kernel from Proxmox/],

@@ -5,7 +5,12 @@ import { wasOldCanaryNeverTried } from '../../../../compat/health-texts.ts';
 
 const nameSchema = z.string().regex(/^[\w.:+~-]{1,200}$/);
 
-export const failedGuestSchema = z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']), isUnresponsive: z.literal(true).optional() });
+export const failedGuestSchema = z.object({
+  vmid: z.int(),
+  kind: z.enum(['qemu', 'lxc']),
+  isUnresponsive: z.literal(true).optional(),
+  isLeftDamaged: z.literal(true).optional(),
+});
 
 const storedRecordSchema = z.object({
   node: nameSchema,

@@ -1,4 +1,4 @@
-/** Decides, during one look at the cluster, which new kernels each node has to wait for. */
+/** Decides, during one look at the cluster, which new kernels and guest packages each node has to wait for. */
 import { offeredVersionsQuery } from '../../../../clients/apt/offered-versions.ts';
 import type { HostShell } from '../../../../clients/core/command.ts';
 import { runQueryList } from '../../../../clients/core/query.ts';
@@ -15,6 +15,7 @@ import type { PackageSet, WithheldVersion } from '../../../../model/packages/pac
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 import type { KernelSeriesChange } from '../../../../model/packages/kernel-series-change.ts';
 import type { RunConfig } from '../../../../config/run-config.ts';
+import { listDamagedGuestPins } from '../../../../gates/kernels/damaged-guests.ts';
 
 interface WaitRuntime {
   readonly config: RunConfig;
@@ -32,9 +33,16 @@ export class KernelWaits {
   readonly #seriesAgesMs = new Map<string, Promise<number>>();
   readonly #seriesChanges: KernelSeriesChange[] = [];
   readonly #lead: LeadNodeDecision | undefined;
+  readonly #trials: Pick<ClusterState, 'updateTrials'>;
 
   /** @param previous - An earlier cluster state of the same run, whose decisions stay in force. */
-  constructor(runtime: WaitRuntime, previous: ClusterState | undefined, lead?: LeadNodeDecision) {
+  constructor(
+    runtime: WaitRuntime,
+    previous: ClusterState | undefined,
+    lead?: LeadNodeDecision,
+    trials: Pick<ClusterState, 'updateTrials'> = {},
+  ) {
+    this.#trials = trials;
     this.#lead = lead;
     this.#runtime = runtime;
     this.#policy = continueKernelPolicy(runtime.config, previous);
@@ -44,12 +52,15 @@ export class KernelWaits {
    * @param available - What apt would install if nothing were withheld.
    * @throws ShellError if the node does not respond.
    */
-  async decide(target: HostShell, { changes }: PackageSet, kernel: QueryResult<KernelFacts>): Promise<QueryResult<NodeKernelWaits>> {
+  async decide(target: HostShell, available: PackageSet, kernel: QueryResult<KernelFacts>): Promise<QueryResult<NodeKernelWaits>> {
     // A node whose kernels are unknown blocks the run.
     if (!kernel.known) return knownValue({ pins: [] });
-    const { installed } = kernel.value;
+    const [{ installed }, { changes }] = [kernel.value, available];
     const series = await this.#decideSeries(findNewKernelSeries(changes, installed));
-    const waits = { pins: listSeriesPins(series, changes), ...omitUndefined({ series }) };
+    const waits = {
+      pins: [...listSeriesPins(series, changes), ...listDamagedGuestPins(available, installed, this.#trials)],
+      ...omitUndefined({ series }),
+    };
     const lead = this.#lead;
     if (lead === undefined) return knownValue(waits);
     const kernels = { node: target.host.name, installed, changes };

@@ -65,6 +65,7 @@ const updateTrialsSchema = z.object({
             detail: textSchema,
             silentAtMs: z.number().optional(),
             guests: z.array(failedGuestSchema).min(1).optional(),
+            workedOn: nameSchema.optional(),
           })
           .optional(),
         baseline: baselineSchema.optional(),

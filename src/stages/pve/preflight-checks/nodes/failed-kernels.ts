@@ -11,12 +11,14 @@ import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { formatWithholding } from '../../../../model/rejected-versions/rejection-text.ts';
 import { findRejection, getKernelRejectionTarget } from '../../../../model/rejected-versions/rejection.ts';
 import { compareVersions } from '../../../../model/packages/version.ts';
-import { knownValue } from '../../../../model/query-result.ts';
+import { formatGuestTitle } from '../../../../model/guests/guest.ts';
+import { knownValue, valueOrDefault } from '../../../../model/query-result.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { findNewKernel } from '../../plan/reboot/reboot-reasons.ts';
 import type { FindingWithoutCheckName, PreflightContext } from '../check-context.ts';
 import { isNodeNeverRebooted } from '../../../../config/node-settings.ts';
 import { cmd, rich } from '../../../../model/text/rich-text.ts';
+import { isAboutDamagedGuests } from '../../../../gates/kernels/damaged-guests.ts';
 
 interface UpcomingKernel {
   readonly node: string;
@@ -49,16 +51,24 @@ export function checkFailedKernels(context: PreflightContext): readonly FindingW
       (record) => record.node === node && record.kernel === kernel && record.failure !== undefined,
     );
     const repair = suspect.cause === 'unhealthy' && !isStored ? 'fix the problems listed above; ' : '';
-    return [
-      {
-        severity: affected.some(({ isCausedByRun }) => isCausedByRun) ? 'blocker' : 'warning',
-        subject: node,
-        headline: `kernel ${kernel} ${verb} failed on ${node}, and ${formatList(affected.map((other) => other.node))} would boot it`,
-        evidence: `${node}: ${detail}; ${formatSuspectPackages(suspect)}`,
-        advice: rich`${repair}${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
-        key: getSuspectKernelKey(suspect),
-      },
-    ];
+    const describe = (nodes: readonly UpcomingKernel[]): FindingWithoutCheckName => ({
+      severity: nodes.some(({ isCausedByRun }) => isCausedByRun) ? 'blocker' : 'warning',
+      subject: node,
+      headline: `kernel ${kernel} ${verb} failed on ${node}, and ${formatList(nodes.map((other) => other.node))} would boot it`,
+      evidence: `${node}: ${detail}; ${formatSuspectPackages(suspect)}`,
+      advice: rich`${repair}${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
+      key: getSuspectKernelKey(suspect),
+    });
+    if (!isAboutDamagedGuests(suspect)) return [describe(affected)];
+    // Such a kernel is withheld, so this concerns only the reboot of a node that has already installed it.
+    return affected.map((other) => ({
+      ...describe([other]),
+      subject: other.node,
+      guests: valueOrDefault(cluster.guests, [])
+        .filter(({ vmid }) => suspect.guests?.some((guest) => guest.vmid === vmid))
+        .map(formatGuestTitle),
+      advice: rich`repair that guest, which releases the kernel; or, ${formatKernelRollbackAdvice(suspect, cluster.nodes)}`,
+    }));
   });
   return rejected.some(({ severity }) => severity === 'blocker') ? rejected : [...rejected, ...failed];
 }

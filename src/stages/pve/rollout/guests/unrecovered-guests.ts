@@ -7,15 +7,16 @@ import { listUnrecoveredGuests, waitForRestartedGuestsOrPause } from '../../../.
 import { listMovesOfGuest, type RunState } from '../../../../engine/journal/run-state.ts';
 import type { UnrecoveredGuest } from '../../../../model/health/health.ts';
 import { listKernelRecords } from '../../../../model/kernels/update-trials.ts';
-import { omitUndefined } from '../../../../model/omit-undefined.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { formatRollbackCommand } from '../../../../model/run/rollback.ts';
 import { listGuestsAwaitingStart } from '../../../../model/run/temporary-change.ts';
 import { formatShortList } from '../../../../model/text/format.ts';
-import { rich } from '../../../../model/text/rich-text.ts';
-import { readUpdateTrials } from '../../discovery/kernels/update-trials.ts';
+import { cmd, rich } from '../../../../model/text/rich-text.ts';
+import { changeUpdateTrials, readUpdateTrials } from '../../discovery/kernels/update-trials.ts';
 import { findNextNode } from '../../guest-decisions/return/return-failures.ts';
 import { blameStoppedStorageProviders, blameUpdates } from '../../steps/return/guest-failure-causes.ts';
+import { markGuestsLeftDamaged } from '../../../../gates/kernels/damaged-guests.ts';
+import { hasKernelOrLater } from '../../../../gates/kernels/lead-node.ts';
 
 /**
  * Waits until the guests that were restarted for the node work as before.
@@ -61,11 +62,25 @@ export async function blameUpdatesForGuests(
   const outage = await blameStoppedStorageProviders(damage, node, context);
   if (outage !== undefined) return guests.map((guest) => ({ ...guest, advice: outage.reason.advice }));
   await blameUpdates(damage, node, context);
+  await changeUpdateTrials(context.runtime.ports, (trials) => markGuestsLeftDamaged(trials, node, context.state().run));
   const suspect = listKernelRecords({ updateTrials: await readUpdateTrials(context.runtime.ports.store) }).find(
     (record) => record.node === node && record.run === context.state().run && record.failure?.guests !== undefined,
   );
-  const advice =
-    suspect &&
-    rich`repair it, or if the new kernel ${suspect.kernel} is the cause, take ${node} back to its previous one: ${formatRollbackCommand({ node })}`;
-  return guests.map((guest) => ({ ...guest, ...omitUndefined({ advice }) }));
+  if (suspect === undefined) return guests;
+  const { kernel, failure } = suspect;
+  const rollback = rich`take ${node} back to ${failure?.workedOn ?? 'its previous one'}: ${formatRollbackCommand({ node })}`;
+  const isAwaited = context
+    .getClusterState()
+    .nodes.some(
+      ({ name, host }) =>
+        name !== node && !(host.answered && host.facts.kernel.known && hasKernelOrLater([host.facts.kernel.value.running], kernel)),
+    );
+  if (!isAwaited)
+    return guests.map((guest) => ({ ...guest, advice: rich`repair it, or if the new kernel ${kernel} is the cause, ${rollback}` }));
+  const advice = rich`repair it, which releases the new kernel ${kernel} to the other nodes, or if that kernel is the cause, ${rollback}`;
+  const stopped = listGuestsLeftDown(node, context.state()).map(({ vmid }) => vmid);
+  return guests.map((guest) => {
+    const accept = rich`; to release the kernel with the guest as it is: ${cmd`proxroll updates ${guest.vmid} --accept`}`;
+    return { ...guest, advice: stopped.includes(guest.vmid) ? advice : rich`${advice}${accept}` };
+  });
 }
