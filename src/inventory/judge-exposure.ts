@@ -19,7 +19,7 @@ import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
 import { deleteEndedDismissals } from './update-dismissals.ts';
-import { findAwaitedMachine, readReservationFinder } from './waiting-machines.ts';
+import { findAwaitedMachine, readPausedRuns } from './waiting-machines.ts';
 
 const maxRememberedApprovals = 10;
 const maxSummaryLength = 400;
@@ -90,7 +90,7 @@ async function judgeRows(
     findStartAfter: hasOtherTimes ? (ms: number) => ms + maxUnknownIntervalMs : createStartFinder(schedule),
   }));
   const timetable = JSON.stringify([isTimerOn, schedules.map(({ times, settings }) => [times, settings])]);
-  const findReservation = await readReservationFinder(ports.store);
+  const { runs: pausedRuns, findForRow: findReservation } = await readPausedRuns(ports.store);
   const judged = rows.flatMap((row) => {
     const earlier = findExposureVerdict(before.verdicts, row);
     const hasMissedRun = earlier?.level === 'overdue' && earlier.runAtMs !== undefined;
@@ -115,6 +115,7 @@ async function judgeRows(
     const [summary, advice] = explainExposure(judgement, row, {
       statuses,
       reservedBy: findReservation(row),
+      pausedRuns,
       refreshError: before.refreshFailure?.why,
     });
     const text = { summary: toSingleLine(summary, maxSummaryLength), steps: toAdviceSteps(advice) };

@@ -8,15 +8,21 @@ import type { InventoryRow } from '../model/inventory/inventory.ts';
 import type { Reservation } from '../model/run/reservation.ts';
 import type { StateStore } from '../ports/store.ts';
 
-/** Returns a function that finds the unfinished run which keeps other runs away from a machine. */
-export async function readReservationFinder(store: StateStore): Promise<(row: InventoryRow) => Reservation | undefined> {
+interface PausedRuns {
+  readonly runs: readonly Reservation[];
+  /** Finds the run that keeps other runs away from a machine. */
+  readonly findForRow: (row: InventoryRow) => Reservation | undefined;
+}
+
+export async function readPausedRuns(store: StateStore): Promise<PausedRuns> {
   const states = (await readLatestAndUnfinishedRuns(store)).flatMap((stored) => (stored.readable ? [stored.state] : []));
   const reservations = states.flatMap((state) => findReservation(state) ?? []);
   // Only a plan knows which machines wait because of their storage or their vote.
   const skipped = states.flatMap(({ plan }) => plan?.skippedMachines ?? []).filter(({ isReserved }) => isReserved === true);
-  return (row) =>
+  const findForRow = (row: InventoryRow): Reservation | undefined =>
     reservations.find((reservation) => isRowReserved(row, reservation)) ??
     reservations.find(({ hasNodeWork }) => hasNodeWork && skipped.some(({ subject }) => subject === row.title));
+  return { runs: reservations, findForRow };
 }
 
 function isRowReserved({ kind, title, node = '', vmid = 0 }: InventoryRow, { hasNodeWork, nodes, vmids, machines }: Reservation): boolean {

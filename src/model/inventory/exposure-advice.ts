@@ -2,7 +2,13 @@
 import { formatReleaseHoldHint, nodeHoldPath } from '../holds-and-freezes/holds-and-freezes.ts';
 import { withholdingTexts } from '../rejected-versions/rejection-text.ts';
 import { formatScheduleOption } from '../schedules/run-schedule.ts';
-import { describeHoldingRun, getHoldUpAdvice, type HoldingRun, type ScheduleStatus } from '../schedules/schedule-status.ts';
+import {
+  describeHoldingRun,
+  formatFinishCommand,
+  getHoldUpAdvice,
+  type HoldingRun,
+  type ScheduleStatus,
+} from '../schedules/schedule-status.ts';
 import { posixQuote } from '../text/posix-quote.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import type { Judgement } from './exposure-rule.ts';
@@ -16,6 +22,7 @@ export interface SiteCauses {
   readonly statuses: readonly ScheduleStatus[];
   /** The unfinished run that keeps other runs away from this machine. */
   readonly reservedBy?: HoldingRun | undefined;
+  readonly pausedRuns?: readonly HoldingRun[];
   readonly refreshError?: string | undefined;
 }
 
@@ -28,7 +35,7 @@ export function explainMissingRefresh(error: string | undefined): Explanation {
 export function explainExposure(
   { exposure, cause, run, level }: Judgement,
   row: InventoryRow,
-  { statuses, reservedBy, refreshError }: SiteCauses,
+  { statuses, reservedBy, pausedRuns = [], refreshError }: SiteCauses,
 ): Explanation {
   const what = describeExposure(exposure);
   const target = posixQuote(`${row.vmid ?? row.name}`);
@@ -36,6 +43,7 @@ export function explainExposure(
   const status = statuses.find(({ name }) => name === schedule);
   const packages = ('packages' in exposure ? exposure.packages : []).map(posixQuote).join(' ');
   const details = rich`for the details: ${cmd`proxroll updates ${target}`}`;
+  const adviseRun = (text: string, option = ''): RichText => adviseManualRun(text, cmd`proxroll run ${option}${target}`, pausedRuns);
   switch (cause) {
     case 'timer-off':
       return ['the timer is off, so no run starts', rich`to start it: ${cmd`systemctl enable --now proxroll.timer`}`];
@@ -67,7 +75,7 @@ export function explainExposure(
       ];
     }
     case 'unscheduled':
-      return [`${what}, and no schedule covers it`, rich`add it to a schedule, or patch it now: ${cmd`proxroll run ${target}`}`];
+      return [`${what}, and no schedule covers it`, adviseRun('add it to a schedule, or patch it now')];
     case 'out-of-support':
       return [what, 'upgrade it to a supported release'];
     case 'package-hold':
@@ -79,11 +87,7 @@ export function explainExposure(
     case 'setting':
       return [what, 'set "upgrade" to "security" or "full" for it'];
     case 'manual-restart':
-      return [
-        what,
-        (exposure.kind === 'needs-restart' && exposure.manualRestartAdvice) ||
-          rich`to restart it: ${cmd`proxroll run --reboot-only ${target}`}`,
-      ];
+      return [what, (exposure.kind === 'needs-restart' && exposure.manualRestartAdvice) || adviseRun('to restart it', '--reboot-only ')];
     case 'unreadable':
       return [what, (exposure.kind === 'unreadable' && findFixSourceAdvice(row, exposure.why)) || (row.skipReason?.fix ?? details)];
     case 'rejected':
@@ -92,19 +96,31 @@ export function explainExposure(
         ? [what, withholdingTexts[exposure.cause].describeRemedy(schedule)]
         : [what, rich`to see why, run on ${row.name}: ${cmd`apt-get --simulate install ${packages}`}`];
     case 'timer-was-off':
-      return [`${what}, because the timer was off when its run was due`, rich`to patch it now: ${cmd`proxroll run ${target}`}`];
+      return [`${what}, because the timer was off when its run was due`, adviseRun('to patch it now')];
     case 'undone':
       return [what, 'look for what restores the old version, such as a configuration tool or a daily reset to a snapshot'];
     case 'off-during-runs':
       return [
         `${what}, because the guest is off during its runs`,
-        rich`give it a schedule at a time when it is on, or patch it while it runs: ${cmd`proxroll run ${target}`}`,
+        adviseRun('give it a schedule at a time when it is on, or patch it while it runs'),
       ];
     case 'skipped':
       return [`${what}, because runs skip it (${row.skipReason?.why})`, row.skipReason?.fix ?? details];
-    case 'none':
-      return level === 'overdue'
-        ? [`${what}, although a run was due, and proxroll does not know why`, rich`to patch it now: ${cmd`proxroll run ${target}`}`]
-        : [what, ''];
+    case 'none': {
+      if (level !== 'overdue') return [what, ''];
+      const own = pausedRuns.find((paused) => paused.waitsFor === 'window' && paused.schedule === schedule);
+      if (own !== undefined) return [`${what}, because ${describeHoldingRun(own)} waits for its next window`, getHoldUpAdvice(own)];
+      // A paused run may have held up the run that was due, even if it no longer does.
+      return [
+        `${what}, although a run was due${pausedRuns.length === 0 ? ', and proxroll does not know why' : ''}`,
+        adviseRun('to patch it now'),
+      ];
+    }
   }
+}
+
+/** A run without a schedule is refused while another run is paused, so the advice first ends that one. */
+function adviseManualRun(text: string, command: RichText, [paused]: readonly HoldingRun[]): RichText {
+  if (paused === undefined) return rich`${text}: ${command}`;
+  return rich`${text}, after finishing ${describeHoldingRun(paused)}: ${formatFinishCommand(paused)}, and then: ${command}`;
 }

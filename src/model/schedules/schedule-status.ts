@@ -112,9 +112,15 @@ export function describeHoldingRun({ run, schedule, drainedNode }: HoldingRun): 
   return schedule === undefined ? `the paused run ${run}` : `the paused run of schedule ${schedule}`;
 }
 
-export function getHoldUpAdvice({ waitsFor, drainedNode = '' }: HoldingRun): RichText {
-  if (waitsFor === 'undrain') return rich`when the work is done: ${cmd`proxroll undrain ${drainedNode}`}`;
-  return rich`${waitsFor === 'window' ? rich`to finish it now: ${cmd`proxroll resume --now`}` : rich`to continue it: ${cmd`proxroll resume`}`}; to end it: ${cmd`proxroll cancel`}`;
+export function formatFinishCommand({ waitsFor, drainedNode = '' }: HoldingRun): RichText {
+  if (waitsFor === 'undrain') return cmd`proxroll undrain ${drainedNode}`;
+  return waitsFor === 'window' ? cmd`proxroll resume --now` : cmd`proxroll resume`;
+}
+
+export function getHoldUpAdvice(run: HoldingRun): RichText {
+  const command = formatFinishCommand(run);
+  if (run.waitsFor === 'undrain') return rich`when the work is done: ${command}`;
+  return rich`${run.waitsFor === 'window' ? 'to finish it now' : 'to continue it'}: ${command}; to end it: ${cmd`proxroll cancel`}`;
 }
 
 /** Returns a phrase such as `schedules nightly and monthly`. */
