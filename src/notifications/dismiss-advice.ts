@@ -2,11 +2,19 @@
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { formatDismissCommand } from '../model/records/dismissal.ts';
 import { formatAdviceLine } from '../model/text/advice-steps.ts';
+import { formatShortList } from '../model/text/format.ts';
 import { joinText } from '../model/text/rich-text.ts';
+import { getShortName } from '../report/status/problem-text.ts';
 
-export function addDismissAdvice(message: NotificationMessage, titles: readonly string[]): NotificationMessage {
+/** @param stops - With `machines`, the message also has a part that the command does not stop. */
+export function addDismissAdvice(
+  message: NotificationMessage,
+  titles: readonly string[],
+  stops: 'all' | 'machines' = 'all',
+): NotificationMessage {
   if (titles.length === 0) return message;
-  const advice = [{ text: 'To stop reminders', command: formatDismissCommand(titles) }];
+  const scope = stops === 'all' ? '' : ` about ${formatShortList([...new Set(titles.map(getShortName))])} only`;
+  const advice = [{ text: `To stop reminders${scope}`, command: formatDismissCommand(titles) }];
   return {
     ...message,
     text: joinText([message.text, formatAdviceLine(advice)], '\n'),

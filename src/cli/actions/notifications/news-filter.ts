@@ -93,10 +93,12 @@ export function createNewsFilter({
       reminders: [],
     }),
     ...buildAlertNotifications(origin, clock.now(), { begun: [], ended: [], unwatched: [], reminders }).map((reminder) =>
-      addDismissAdvice(addWaitingMachines(reminder, waitingMachines), [
-        ...reminders.filter(isOfMachine).map(({ subject }) => subject),
-        ...waitingMachines,
-      ]),
+      // A pause or a blocked schedule cannot be dismissed, so dismissing the machines that wait for it would stop no reminder.
+      addDismissAdvice(
+        addWaitingMachines(reminder, waitingMachines),
+        reminders.filter(isOfMachine).map(({ subject }) => subject),
+        reminders.every(isOfMachine) ? 'all' : 'machines',
+      ),
     ),
   ];
   const filter = async (
