@@ -112,7 +112,7 @@ export function compareAlerts(
     [...lasting, ...current.filter(isWatched)].find((other) => other.source === 'machine' && other.subject === subject);
   const excluded = new Set(current.flatMap((alert) => (isWatched(alert) ? [] : alert.subject)));
   return {
-    begun: begun.filter(({ isConsequence }) => isConsequence !== true),
+    begun: begun.filter((alert) => alert.isConsequence !== true && !repeatsRepositoryAlert(alert, [...seen.values()], known)),
     ended: unseen
       .filter((alert) => covers(alert) && isLasting(alert) && isWatched(alert) && !isReplaced(alert) && !excluded.has(alert.subject))
       .map((alert) => ({
@@ -123,6 +123,14 @@ export function compareAlerts(
     reminders: isDue ? lasting : [],
     state: lasting.length === 0 ? { alerts } : { alerts, remindedAtMs: isDue ? nowMs : lastMs },
   };
+}
+
+/** A broken repository and the run that it has stopped are one cause. Whichever is seen first has the message, and in a tie the run. */
+function repeatsRepositoryAlert({ problem }: Alert, open: readonly Alert[], known: ReadonlyMap<string, Alert>): boolean {
+  const twin = open.find(
+    ({ problem: other }) => other !== problem && other?.machine === problem?.machine && other?.summary === problem?.summary,
+  );
+  return twin !== undefined && (problem?.kind === 'repository' || (twin.problem?.kind === 'repository' && known.has(getAlertId(twin))));
 }
 
 function getAlertId({ source, schedule = '', key }: Alert): string {

@@ -238,8 +238,9 @@ function describeTurn(
   const fault = { ...texts, ...facts, sinceMs, run: state.run, schedule: findSchedule(state), copies: listCopiesBeforeTurn(record, state) };
   const isRefreshFailure = hasRefreshFailed(record.title, state);
   const refreshError = (findNodeLimit(state, record.title) ?? notes[0])?.evidence;
+  const isRepositoryFault = (refreshError !== undefined && record.repositoryFault?.cause.includes(refreshError)) || undefined;
   return {
-    fault: isRefreshFailure ? { ...fault, isRefreshFailure, refreshError } : fault,
+    fault: isRefreshFailure ? { ...fault, isRefreshFailure, refreshError, ...omitUndefined({ isRepositoryFault }) } : fault,
     advised: copies.length === 0 ? record : { ...record, copies },
   };
 }

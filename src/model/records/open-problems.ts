@@ -7,7 +7,7 @@ import { pluralize } from '../text/format.ts';
 import { formatZonedDateTime } from '../time/time-zone.ts';
 import { describeCopy, isSavedState, type GuestCopy } from './guest-copy.ts';
 import { listHeldCopies } from '../copies/held-copies.ts';
-import type { Fault, TurnBrief, UnverifiedTurn } from './turn-facts.ts';
+import type { Fault, TurnBrief, UnfinishedWork, UnverifiedTurn } from './turn-facts.ts';
 import { cmd, rich, type RichText } from '../text/rich-text.ts';
 import { formatGuestRollbackCommand } from '../run/guest-rollback.ts';
 import { listRollbackCopies, listRollbackSnapshots } from './rollback-snapshots.ts';
@@ -106,7 +106,7 @@ type AnyFault = Fault & Partial<UnverifiedTurn>;
 
 function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault[] {
   const { unfinished = [], worsening, repositoryFault, outage, ignoredShutdown, copies = [], isGone } = record;
-  const listWork = (wanted: string): readonly AnyFault[] => unfinished.filter(({ result }) => result === wanted).reverse();
+  const listWork = (wanted: string): readonly UnfinishedWork[] => unfinished.filter(({ result }) => result === wanted).reverse();
   if (isGone === true) return [];
   switch (kind) {
     case 'damage':
@@ -119,7 +119,7 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
     case 'doubt':
       return listUnpassedTurns(record).filter(({ verdict }) => verdict === 'doubtful');
     case 'failure':
-      return listWork('failed');
+      return listWork('failed').map((work) => blameRepository(work, record));
     case 'unpatched':
       // The outage explains the skip of a run better than apt's error does.
       return outage === undefined
@@ -137,6 +137,13 @@ function listFaults(record: MachineRecord, kind: ProblemKind): readonly AnyFault
     default:
       return worsening?.holdsKernel === (kind === 'worse') ? [worsening] : [];
   }
+}
+
+/** A failure with the words of its broken repository repeats that problem, so readers get only one of them. */
+function blameRepository(work: UnfinishedWork, { repositoryFault }: MachineRecord): UnfinishedWork {
+  if (work.isRepositoryFault !== true || repositoryFault === undefined) return work;
+  const { cause, advice } = repositoryFault;
+  return { ...work, cause, advice, brief: { headline: cause, isUnchanged: true } };
 }
 
 /** A machine has one problem of each kind. As a way back, it offers only a copy that stays for as long as the problem does. */
