@@ -48,6 +48,8 @@ export interface ProblemFacts extends Partial<TurnBrief> {
   readonly hasOtherCause?: true;
   /** Set for damage that no step has reported. */
   readonly state?: 'stopped' | 'autostart-off' | 'failed-later';
+  /** A symptom of the damage that the machine had before the turn that the problem describes. */
+  readonly earlierDamage?: string;
   /** True if the machine is not known to work, because of this problem or another. */
   readonly isUnverified?: true;
   /** Set while a copy holds what the rollback has discarded. */
@@ -148,8 +150,12 @@ function blameRepository(work: UnfinishedWork, { repositoryFault }: MachineRecor
 
 /** A machine has one problem of each kind. As a way back, it offers only a copy that stays for as long as the problem does. */
 function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly AnyFault[]): readonly MachineProblem[] {
-  const [first, ...others] = faults;
+  const further = kind === 'damage' ? findFurtherDamage(faults) : undefined;
+  const first = further ?? faults[0];
   if (first === undefined) return [];
+  const others = faults.filter((fault) => fault !== first);
+  // Until a refresh has inspected the further damage, the present symptoms are only those of the earlier one.
+  const inspected = further !== undefined && further.evidence === undefined ? [] : [first, ...others];
   const held = listHeldCopies(record).filter(({ name = '' }) => faults.some(({ copies }) => copies?.includes(name)));
   const saved = kind === 'damage' || kind === 'failure' ? record.copies?.filter(isSavedState).at(-1) : undefined;
   const retrieval = saved?.isMissing === true ? [] : (saved?.advice ?? []);
@@ -158,9 +164,13 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
     vmid: record.guest?.vmid,
     run: first.run || undefined,
     faultyPool: first.faultyPool,
-    facts: { ...collectFacts(record, first, held), causeIds: faults.flatMap((fault) => listFaultCauseIds(kind, fault, record)) },
+    facts: {
+      ...collectFacts(record, first, held),
+      ...omitUndefined({ earlierDamage: further && findEarlierSymptom(further, others) }),
+      causeIds: faults.flatMap((fault) => listFaultCauseIds(kind, fault, record)),
+    },
     remedy: formatAdviceLine(steps) || undefined,
-    evidence: [...new Set(faults.flatMap(({ evidence }) => evidence ?? []))].join('; ') || undefined,
+    evidence: [...new Set(inspected.flatMap(({ evidence }) => evidence?.split('; ') ?? []))].join('; ') || undefined,
     isUnconfirmed: faults.every(({ verdict }) => verdict === 'unknown') || undefined,
     isOnlyHalfInstalled: faults.every(({ isOnlyHalfInstalled }) => isOnlyHalfInstalled === true) || undefined,
     isUnwatched: faults.every(({ isUnwatched }) => isUnwatched === true) || undefined,
@@ -168,6 +178,25 @@ function toProblem(record: MachineRecord, kind: ProblemKind, faults: readonly An
   const summary =
     kind === 'copy' && others.length > 0 ? `${first.cause} (and ${pluralize(others.length, 'similar problem')})` : first.cause;
   return [{ machine: record.title, kind, summary, steps, sinceMs: Math.min(...faults.map(({ sinceMs }) => sinceMs)), ...details }];
+}
+
+/**
+ * Finds the newest turn that has broken something else on a damaged machine. It leads the problem, because the owner knows the rest. An
+ * upgrade that fails every night, or a rollback that has not helped, only repeats the first damage.
+ */
+function findFurtherDamage(faults: readonly AnyFault[]): AnyFault | undefined {
+  if (faults[0]?.verdict !== 'broken') return undefined;
+  const isFurther = ({ verdict, code, cause, brief }: AnyFault, index: number): boolean =>
+    verdict === 'broken' &&
+    code !== 'upgrade.failed' &&
+    brief?.rollback === undefined &&
+    faults.findIndex((one) => one.cause === cause) === index;
+  return faults.filter((fault, index) => index > 0 && isFurther(fault, index)).at(-1);
+}
+
+function findEarlierSymptom(further: AnyFault, earlier: readonly AnyFault[]): string | undefined {
+  const listSymptoms = ({ evidence, brief, cause }: AnyFault): readonly string[] => (evidence ?? brief?.evidence ?? cause).split('; ');
+  return earlier.flatMap(listSymptoms).find((symptom) => !listSymptoms(further).includes(symptom));
 }
 
 function collectFacts(record: MachineRecord, fault: AnyFault, held: readonly GuestCopy[]): ProblemFacts {

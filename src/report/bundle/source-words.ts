@@ -416,9 +416,9 @@ cpuModel cpuType createdAtMs createdBy crmState crs cve cveFixes cves daemons da
 dataset dates day days deactivateProxlb deadlineKeys deadlines decided decision declaredShared degradedPools dependants
 describeRemedy description destination detail device devices differences digest diskUuids disks dismissal displacedGuests
 disruption disrupts dkms dkmsName done down dpkgAudit draft drain drained drainedNode drainedSinceMs dueAtMs dueRestart during
-earlierHaErrors earlierVolumes effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities error errorMs
-errors event everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs executable
-exhausted exitCode expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures
+earlierDamage earlierHaErrors earlierVolumes effect end endedAtMs endedByRestart ending endpoint enrolled entries equalPriorities
+error errorMs errors event everyS evidence exactly except excludedNodes excludedPaths excludesPaths exclusion excusedUntilMs
+executable exhausted exitCode expected expectedKernel expectedVotes expires explanation exporter exposure exposureMs exposures
 externalFailure facts failback failed failedElsewhere failedGuests failedOn failedReplicationJobs failedUnits failure fallback
 fallbacks fastRestarts fault faults faultyPool fetchBytes file fileSystem fileSystems files finalUptimeMs findStartAfter finding
 findings fingerprint finishedUnits firewall firstEntryMs firstRunAtMs firstSeenAtMs fix fixHistory fixes flags folder

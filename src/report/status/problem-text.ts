@@ -41,6 +41,7 @@ export function describeProblem(problem: MachineProblem, nowMs: number): Problem
     condition,
     details: [
       ...causes,
+      facts.earlierDamage && `its earlier damage also remains (${quote(facts.earlierDamage)})`,
       facts.unusedUpdate && `the first suspect is ${facts.unusedUpdate.description}`,
       describeMissingFix(problem, nowMs),
       describeConsequence(problem, nowMs),
