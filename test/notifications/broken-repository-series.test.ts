@@ -32,3 +32,17 @@ test('a run that fails at repositories which are known to be broken is no news',
     assert.deepEqual(listSubjects(await site.passDays(3)), ['wiki has a broken package repository']);
     assert.match((await site.type('proxroll status')).output, /wiki was not patched/);
   }));
+
+test('a lock is no longer quoted once runs fail at broken repositories instead', () =>
+  withHomeSite({}, async (site) => {
+    site.guest.apt.lockedBy = { pid: 4242, program: 'apt' };
+    site.repositories.publishSecurityFix('sudo', [site.guest]);
+    await site.passDays(1);
+    assert.match((await site.type('proxroll status')).output, /4242/);
+    site.guest.apt.lockedBy = undefined;
+    breakRepositories(site);
+    await site.passDays(1);
+    const { output } = await site.type('proxroll status');
+    assert.match(output, /It gets no updates from/);
+    assert.doesNotMatch(output, /4242/);
+  }));

@@ -167,11 +167,16 @@ function isFailedUpdateWithheld({ title, harmfulUpdate }: MachineRecord, state: 
   return withheldCommand !== undefined || (harmfulUpdate !== undefined && isFixRejected);
 }
 
-/** A turn that has changed the machine shows that its obstacle is gone, even if it has then failed for another reason. */
-function endEarlierSkip(record: MachineRecord, { nodesDone }: RunState): MachineRecord {
-  const hasTurnFailedLate =
-    record.lastTurn?.result !== 'failed-unchanged' && nodesDone.some((turn) => turn.node === record.title && hasTurnFailed(turn));
-  return hasTurnFailedLate ? { ...record, unfinished: record.unfinished?.filter(({ result }) => result !== 'skipped') } : record;
+/**
+ * A turn that has changed the machine shows that its obstacle is gone, even if it has then failed for another reason. One that has failed at
+ * broken repositories has not looked at that obstacle, which must then no longer be quoted as the present one.
+ */
+function endEarlierSkip(record: MachineRecord, state: RunState): MachineRecord {
+  const { title, lastTurn, unfinished, repositoryFault, outage } = record;
+  if (!state.nodesDone.some((turn) => turn.node === title && hasTurnFailed(turn))) return record;
+  const isReplaced = repositoryFault !== undefined && outage === undefined && hasRefreshFailed(title, state);
+  if (lastTurn?.result === 'failed-unchanged' && !isReplaced) return record;
+  return { ...record, unfinished: unfinished?.filter(({ result }) => result !== 'skipped') };
 }
 
 function addFailure(record: MachineRecord, state: RunState): MachineRecord {
