@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { isSameMachine, type ExposureCause, type ExposureVerdict } from '../model/inventory/exposure-verdict.ts';
+import type { Dismissal } from '../model/records/dismissal.ts';
 
 export const reportedExposureSchema = z.object({
   key: z.string(),
@@ -50,6 +51,11 @@ function getKey({ machine, vmid, level, cause }: ExposureVerdict): string {
 
 function isOverdue({ key }: ReportedExposure): boolean {
   return key.startsWith('overdue/');
+}
+
+/** Whatever a dismissal does not cover is news, even if it appears before the next check has seen the dismissal. */
+export function forgetDismissed(before: readonly ReportedExposure[], dismissals: readonly Dismissal[]): readonly ReportedExposure[] {
+  return before.filter((entry) => !dismissals.some((one) => isSameMachine(one, entry) && one.note.atMs > entry.seenAtMs));
 }
 
 export function compareExposures(

@@ -51,3 +51,13 @@ test('an overdue fix is silent only while a person has dismissed it', () =>
     await passDays(9);
     assert.match(watch.listViolations().join(), /no warning has named it/);
   }));
+
+test('a second held package is news on the day after the first was dismissed', () =>
+  withHomeSite({}, async ({ guest, repositories, passDays, type }) => {
+    guest.apt.held.push('sudo', 'libssl3t64');
+    repositories.publishSecurityFix('sudo', [guest]);
+    assert.deepEqual(listSubjects(await passDays(1)), ['wiki lacks security fixes']);
+    assert.equal((await type('proxroll dismiss wiki')).exit, 0);
+    repositories.publishSecurityFix('libssl3t64', [guest]);
+    assert.deepEqual(listSubjects(await passDays(2)), ['wiki lacks security fixes']);
+  }));

@@ -1,12 +1,13 @@
 /** Remembers which exposures and guests the receivers know of. The caller must hold the lock of the alerts. */
 import { z } from 'zod';
+import { readDismissals } from '../../../engine/inventory/dismissal-file.ts';
 import { readExposureVerdicts } from '../../../engine/inventory/exposure-file.ts';
 import { readInventory } from '../../../engine/inventory/inventory-file.ts';
 import { readJsonFile } from '../../../engine/state-files/json-file.ts';
 import { isExplainedByOtherMachine, isExplainedByProblem, type ExposureVerdict } from '../../../model/inventory/exposure-verdict.ts';
 import type { MachineProblem } from '../../../model/records/open-problems.ts';
 import type { ExposureReport } from '../../../notifications/exposure-messages.ts';
-import { compareExposures, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
+import { compareExposures, forgetDismissed, markAsReminded, reportedExposureSchema } from '../../../notifications/exposure-news.ts';
 import { findUnpatchedGuests, knownGuestSchema, migrateKnownVmids } from '../../../notifications/unpatched-guests.ts';
 import type { Alert } from '../../../notifications/news-and-reminders.ts';
 import type { ExposureOccasion } from '../../../notifications/run-listener.ts';
@@ -60,7 +61,8 @@ export async function claimExposureReport(
   const [others, stored] = [await readOthers(), await readInventory(store)];
   const { verdicts = await readExposureVerdicts(store) } = others;
   const inventory = stored.known ? stored.value : undefined;
-  const { groups, ended, reported } = compareExposures(before.reported, verdicts, (verdict) => isExplained(verdict, others), nowMs);
+  const remembered = forgetDismissed(before.reported, await readDismissals(store));
+  const { groups, ended, reported } = compareExposures(remembered, verdicts, (verdict) => isExplained(verdict, others), nowMs);
   const rows = inventory === undefined || inventory.guestListError !== undefined ? undefined : inventory.rows;
   const known = before.knownGuests ?? migrateKnownVmids(before.knownVmids, rows);
   const { added = [], dropped = [], knownGuests = known } = rows === undefined ? {} : findUnpatchedGuests(known, rows);
