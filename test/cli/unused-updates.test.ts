@@ -45,8 +45,9 @@ async function createSite({ isBad = false, edit = (config: string): string => co
   const [{ world }, systemd] = [program, new SimSystemd(program)];
   systemd.enableTimers();
   const getSystem = (vmid: number) => world.guest(vmid).inside ?? assert.fail();
+  const lostAtStart = isBad ? [service] : [];
   for (const vmid of vmids) {
-    const getLost = (): readonly string[] => (isBad && getSystem(vmid).apt.installed.get('vendor-node') === '2.0' ? [service] : []);
+    const getLost = (): readonly string[] => (getSystem(vmid).apt.installed.get('vendor-node') === '2.0' ? lostAtStart : []);
     Object.defineProperty(world.guest(vmid), 'losesServices', { get: getLost });
   }
   const repositories = new Repositories(world);
@@ -58,7 +59,20 @@ async function createSite({ isBad = false, edit = (config: string): string => co
     return (await result).output.replaceAll(/\s+/g, ' ');
   };
   const works = (): boolean => getSystem(100).services.includes(service);
-  return { program, suggested, guest: world.guest(100), repositories, warnings, messages, until, publish, type, works, getSystem };
+  return {
+    program,
+    suggested,
+    guest: world.guest(100),
+    repositories,
+    warnings,
+    messages,
+    until,
+    publish,
+    type,
+    works,
+    getSystem,
+    lostAtStart,
+  };
 }
 
 const withoutFixRestarts = (config: string): string => config.replace('restart_for_fixes: all', 'restart_for_fixes: none');
@@ -189,4 +203,75 @@ test("announces that a node's reboot restarts a guest into the version that has 
   const risk = /ct 100 \(app100\) has the same update as ct 101 \(app101\).*draining pve1 restarts it/i;
   assert.match(await type('plan'), risk);
   assert.match(messages.join(' '), risk);
+});
+
+const withContainer = { inside: { services: [service, 'docker.service'], containers: ['immich'] } };
+
+/** Installs version 2.0 without a restart. It keeps `lost` from coming back after the next one. */
+async function createSiteThatLoses(lost: readonly string[], edit = withoutRestarts) {
+  const site = await createSite({ edit, more: withContainer });
+  site.publish();
+  await site.until(5);
+  const [snapshot] = site.guest.snapshots;
+  site.lostAtStart.push(...lost);
+  await site.until(8);
+  return { ...site, snapshot, system: site.getSystem(100), rollback: `proxroll rollback 100 --snapshot ${snapshot}` };
+}
+
+for (const [what, lost, symptom] of [
+  ['a container stays down', ['immich'], 'container immich is not running'],
+  ['a service is inactive', [], 'service vendor-node.service is not running'],
+] as const)
+  test(`doubts the update and keeps its copy if ${what} after the owner's restart`, async () => {
+    const { program, guest, system, warnings, snapshot, rollback, until } = await createSiteThatLoses(lost);
+    await restartByHand(program);
+    if (lost.length === 0) system.services = system.services.filter((name) => name !== service);
+    await until(9);
+    const text = warnings.at(-1) ?? '';
+    assert.match(text, /app100 may be broken after its update.*first suspect is the update to vendor-node 2\.0/);
+    assert.ok(text.includes(symptom) && text.includes(rollback), text);
+    await until(12);
+    assert.deepEqual(guest.snapshots, [snapshot]);
+  });
+
+test("blames the update if a container keeps crashing after the owner's restart", async () => {
+  const { program, system, warnings, rollback, until } = await createSiteThatLoses([]);
+  await restartByHand(program);
+  Object.assign(system, { containers: [], crashingContainers: ['immich'] });
+  await until(9);
+  assert.match(warnings.at(-1) ?? '', /app100 is down after its update.*container immich/);
+  assert.ok(warnings.at(-1)?.includes(rollback), warnings.at(-1));
+});
+
+test("names the update and keeps its copy if a container stays down after its node's reboot", async () => {
+  const { guest, repositories, warnings, snapshot, rollback, until } = await createSiteThatLoses(['immich'], withoutFixRestarts);
+  repositories.publishKernel();
+  await until(13);
+  assert.match(warnings[1] ?? '', /container immich is not running.*first suspect is the update to vendor-node 2\.0/);
+  assert.doesNotMatch(warnings.join(' '), /make it start at boot/);
+  assert.ok(warnings.at(-1)?.includes(rollback), warnings.at(-1));
+  assert.deepEqual(guest.snapshots, [snapshot]);
+});
+
+for (const restarts of [false, true])
+  test(`a sound fix ${restarts ? 'with' : 'without'} a restart does not hide what has failed at the owner's restart`, async () => {
+    const { program, suggested, repositories, system, warnings, rollback, until, type, works } = await createSiteThatLoses([service]);
+    await restartByHand(program);
+    if (restarts) program.config = suggested;
+    repositories.publishSecurityFix('libssl3t64', [system]);
+    await until(9);
+    const text = warnings.at(-1) ?? '';
+    assert.match(text, /app100 is down after its update.*first suspect is the update to vendor-node 2\.0, which/);
+    assert.ok(text.includes(rollback), text);
+    await type(`${rollback.replace('proxroll ', '')} --yes`);
+    assert.equal(works(), true);
+  });
+
+test("verifies the update that the owner's restart has put to use, while a later fix keeps its own copy", async () => {
+  const { program, guest, repositories, system, snapshot, until, type } = await createSiteThatLoses([]);
+  await restartByHand(program);
+  repositories.publishSecurityFix('libssl3t64', [system]);
+  await until(14);
+  assert.deepEqual([guest.snapshots.length, guest.snapshots[0] === snapshot], [1, false]);
+  assert.match(await type('updates'), /app100\) restart needed/);
 });

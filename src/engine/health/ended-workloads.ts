@@ -1,7 +1,9 @@
 /** Names the services and containers that have not come back in the guests that were restarted for a node or another machine. */
 import { describeFinding, judgeWorkloads } from '../../gates/machine-health/services-and-containers.ts';
 import { findWorkload, isRunning, parseWorkload } from '../../model/health/workload.ts';
+import { describeUnusedUpdates } from '../../model/records/unused-updates.ts';
 import type { RunContext } from '../context/run-context.ts';
+import { readRecordBeforeRun } from '../records/record-store.ts';
 
 export async function warnOfEndedWorkloads(context: RunContext): Promise<void> {
   const { baselines, plan, warnings } = context.state();
@@ -20,7 +22,12 @@ export async function warnOfEndedWorkloads(context: RunContext): Promise<void> {
       .filter((judged) => isRunning(judged.before) && judged.finding !== undefined && (judged.now?.state ?? 'stopped') === 'stopped')
       .map((judged) => describeFinding(judged, 'down'));
     const headline = `not everything came back after its restart: ${ended.join('; ')}`;
-    if (ended.length > 0 && !warnings.some((warning) => warning.subject === title && warning.headline === headline))
-      await context.record({ type: 'warned', subject: title, headline, advice: 'start what you need by hand, and make it start at boot' });
+    if (ended.length === 0 || warnings.some((warning) => warning.subject === title && warning.headline === headline)) continue;
+    const unused = (await readRecordBeforeRun(title, context))?.versionsAwaitingRestart;
+    const advice =
+      unused === undefined
+        ? 'start what you need by hand, and make it start at boot'
+        : `check its log, because the first suspect is ${describeUnusedUpdates(unused)}`;
+    await context.record({ type: 'warned', subject: title, headline, advice });
   }
 }

@@ -29,5 +29,6 @@ export function addLateDamage(record: MachineRecord, turn: UnverifiedTurn | unde
   const isKnown = record.unverified?.some(({ run }) => run === turn.run) === true || wasDamagedBefore(turn.run, record);
   if (state === undefined || plan === undefined || isKnown) return damaged;
   const versions = listSuspectedUpdates(plan, state).map(getVersionKey);
+  if (turn.verdict === 'doubtful') return { ...damaged, unverified: addUnverifiedTurn(record.unverified, { ...turn, versions }) };
   return withHarmfulUpdate(damaged, { versions, isInstalled: true, atMs: turn.sinceMs }, state);
 }

@@ -8,7 +8,8 @@ import { isOwnCopy } from '../../model/records/guest-copy.ts';
 
 /**
  * A journal is deleted only once the stored records include it. A run whose damage or doubt is still open stays, because its logs are needed for the
- * repair, and a damaged record is rebuilt from it. So does one whose copy remains, because a rollback needs its packages and baseline.
+ * repair, and a damaged record is rebuilt from it. So does one whose copy remains, because a rollback needs its packages and baseline,
+ * and one whose update is still to be verified.
  */
 export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: ClusterState, retention: RunRetention): Promise<void> {
   if (!(await updateMachineRecords(ports, (records) => records, cluster))) return;
@@ -16,8 +17,9 @@ export async function pruneRuns(ports: Pick<Ports, 'store' | 'clock'>, cluster: 
     [
       ...listUnpassedTurns(record),
       ...(record.recheck?.holdsCopy === true ? [record.recheck] : []),
+      ...(record.versionsAwaitingRestart ?? []).slice(0, 1),
       ...(record.copies ?? []).filter(isOwnCopy),
-    ].map(({ run }) => run),
+    ].flatMap(({ run }) => run ?? []),
   );
   await deleteOldRuns(ports.store, retention, needed);
 }

@@ -2,7 +2,7 @@
 import { getVersionKey } from '../../model/packages/suspect-update.ts';
 import { listDisruptedGuests } from '../../model/plan/disrupted-guests.ts';
 import { listUnpassedTurns, type MachineRecord } from '../../model/records/machine-record.ts';
-import { describeUnusedUpdates, findCopyBeforeUnusedUpdate } from '../../model/records/unused-updates.ts';
+import { describeUnusedUpdates, findCopyBeforeUnusedUpdate, scheduleVerification } from '../../model/records/unused-updates.ts';
 import type { RunState } from '../journal/run-state.ts';
 import { getInstalledPackages, wasRolledBack } from '../turns/machine-changes.ts';
 import { findMachinePlan } from '../turns/turn-updates.ts';
@@ -27,7 +27,8 @@ export function judgeUnusedUpdates(record: MachineRecord, state: RunState): Mach
   if (unused.length === 0 || hasLeftRestart(title, state)) return record;
   // A node's turn compares less than a refresh does, so a guest that seems to work after it waits for that.
   if (!isRestartedByTurn && (failed === undefined || !wasRestartedForNode(title, state))) return record;
-  if (failed === undefined || state.guestRollback !== undefined) return started;
+  if (state.guestRollback !== undefined) return started;
+  if (failed === undefined) return unused[0]?.run === state.run ? started : scheduleVerification(record, state.lastAtMs);
 
   const unusedUpdate = describeUnusedUpdates(unused);
   const copy = findCopyBeforeUnusedUpdate(record)?.name;

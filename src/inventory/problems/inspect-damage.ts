@@ -18,7 +18,7 @@ import { knownValue, valueOrDefault } from '../../model/query-result.ts';
 import { storageServerHealthChecks } from '../../stages/machines/server-checks.ts';
 import { compareHealth, type HealthComparison } from '../../stages/os-patching/health/compare-health.ts';
 import { observeMachine } from '../../stages/os-patching/health/observe-machine.ts';
-import { noExtraChecks, readHealth } from '../../stages/os-patching/health/read-baseline.ts';
+import { noExtraChecks, readHealth, type StageSpecificHealthChecks } from '../../stages/os-patching/health/read-baseline.ts';
 import { getRecordedLists, type MachineHealthBaseline } from '../../stages/os-patching/health/recorded-baseline.ts';
 import { readWorseReplies } from '../../stages/os-patching/health/server-replies.ts';
 import { stableForMs } from '../../stages/os-patching/verdict/startup-grace-period.ts';
@@ -101,10 +101,9 @@ export async function inspectPatchedMachine(
 
 /** Nothing is starting at a refresh, so the first problem ends the watch. Only the all-clear takes as long as after an update. */
 function watchForProblems(step: MachineStep, baseline: MachineHealthBaseline, context: RunContext): Promise<readonly string[]> {
-  const extra = getStepStageName(step) === 'machines' ? storageServerHealthChecks : noExtraChecks;
   let verdict: HealthVerdict | undefined;
   const poll = async (atMs: number): Promise<PollResult<readonly string[]>> => {
-    const { observation, comparison } = await readHealth(step, baseline, 'refresh', context, extra);
+    const { observation, comparison } = await readHealth(step, baseline, 'refresh', context, getExtraChecks(step));
     verdict = advanceVerdict(verdict, { atMs, comparison, startup: { isBooting: false, jobs: [] } }, Infinity);
     const crashing = [...listCrashingSinceTurn(comparison, step, context), ...listCrashing(verdict.crashes, atMs, 1).map(describeCrashing)];
     const problems = [...verdict.evidence, ...crashing];
@@ -115,7 +114,11 @@ function watchForProblems(step: MachineStep, baseline: MachineHealthBaseline, co
   return waitUntil({ purpose: 'report', timeoutMs: steadyAfterMs + stableForMs, pollMs: 2500, poll }, context);
 }
 
-function listCrashingSinceTurn({ workloads }: HealthComparison, step: MachineStep, context: RunContext): readonly string[] {
+export function getExtraChecks(step: MachineStep): StageSpecificHealthChecks {
+  return getStepStageName(step) === 'machines' ? storageServerHealthChecks : noExtraChecks;
+}
+
+export function listCrashingSinceTurn({ workloads }: HealthComparison, step: MachineStep, context: RunContext): readonly string[] {
   const { nodesDone, lastAtMs } = context.state();
   const sinceMs = context.runtime.ports.clock.now() - (nodesDone.find(({ node }) => node === step.node)?.atMs ?? lastAtMs);
   return listCrashingSince(workloads, sinceMs);

@@ -12,9 +12,16 @@ import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.t
 import { createSemaphore } from '../../ports/semaphore.ts';
 import { listInventoryTargets } from '../targets.ts';
 import { createEndedRunContext } from './ended-run-context.ts';
+import { hasStartedSinceTurn, judgeFirstStart, type LateFinding } from './first-start.ts';
 import { listLateFailures } from './inspect-damage.ts';
 import type { UnverifiedTurn } from '../../model/records/turn-facts.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
+import type { RunContext } from '../../engine/context/run-context.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { formatDoubtAdvice } from '../../model/records/open-problems.ts';
+import { toAdviceSteps } from '../../model/text/advice-steps.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { noteUpdatesInUse } from '../../model/records/unused-updates.ts';
 
 type Recheck = NonNullable<MachineRecord['recheck']>;
@@ -24,10 +31,13 @@ export const minRecheckAgeMs = 60 * 60_000;
 /** After this long, a failure says nothing about the update any more. */
 const maxAgeMs = 7 * 24 * 60 * 60_000;
 const maxConcurrentChecks = 4;
+const nothingFound: LateFinding = { regressions: [], verdict: 'broken' };
 
 export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterState, inventory: Inventory): Promise<void> {
   const nowMs = runtime.ports.clock.now();
-  await updateMachineRecords(runtime.ports, (records) => records.map((record) => noteUpdatesInUse(record, inventory, nowMs)), cluster);
+  const started = await listStartedMachines(runtime, cluster);
+  const noteStart = (record: MachineRecord): MachineRecord => noteUpdatesInUse(record, inventory, started.includes(record.title), nowMs);
+  await updateMachineRecords(runtime.ports, (records) => records.map(noteStart), cluster);
   const getKey = ({ run, title }: Recheck): string => `${run}/${title}`;
   const found = new Map<string, UnverifiedTurn | undefined>();
   const limit = createSemaphore(maxConcurrentChecks);
@@ -35,7 +45,7 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
     if (recheck === undefined) return;
     const release = await limit.acquire();
     const result = await runOrReturnSkipReason(title, runtime, () =>
-      nowMs - recheck.atMs > maxAgeMs ? [] : inspect(title, recheck, cluster, runtime),
+      nowMs - recheck.atMs > maxAgeMs ? nothingFound : inspect(title, recheck, cluster, runtime),
     ).finally(release);
     // The inventory shows a machine that does not answer, and the next refresh tries again.
     if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs));
@@ -58,37 +68,61 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
   await updateMachineRecords(runtime.ports, (records) => records.map(update), cluster);
 }
 
-/** Returns `undefined` if the machine cannot be checked now. */
-async function inspect(
+/** Lists the machines that have started since their first unused update. A later update may make them need a restart again. */
+async function listStartedMachines(runtime: Runtime, cluster: ClusterState): Promise<readonly string[]> {
+  const started: string[] = [];
+  for (const { title, lastTurn, versionsAwaitingRestart: [first] = [] } of await readMachineRecords(runtime.ports.store, cluster)) {
+    if (first?.run === undefined || first.run === lastTurn?.run) continue;
+    const turn = await openTurn(title, { run: first.run, title }, cluster, runtime);
+    if (typeof turn === 'string') continue;
+    if ((await runOrReturnSkipReason(title, runtime, () => hasStartedSinceTurn(turn.step, turn.context))) === true) started.push(title);
+  }
+  return started;
+}
+
+async function openTurn(
   machine: string,
-  { run, title }: Recheck,
+  { run, title }: Pick<Recheck, 'run' | 'title'>,
   cluster: ClusterState,
   runtime: Runtime,
-): Promise<readonly string[] | undefined> {
+): Promise<{ readonly step: MachineStep; readonly context: RunContext } | 'no-baseline' | 'unavailable'> {
   const target = listInventoryTargets(cluster, runtime.config).find(({ row }) => row.title === machine);
-  if (target?.kind === 'node') return [];
-  if (target?.kind !== 'machine' || !target.row.enrolled) return undefined;
+  if (target?.kind === 'node') return 'no-baseline';
+  if (target?.kind !== 'machine' || !target.row.enrolled) return 'unavailable';
   const stored = await readRun(runtime.ports.store, run);
   const [step] = stored.readable ? listTurnSteps(title, stored.state) : [];
-  if (!stored.readable || step === undefined) return [];
+  if (!stored.readable || step === undefined) return 'no-baseline';
   const context = createEndedRunContext(runtime, cluster, stored.state);
   context.hosts.registerMachine(title, target.host);
-  return listLateFailures(step, context);
+  return { step, context };
+}
+
+/** Returns `undefined` if the machine cannot be checked now. */
+async function inspect(machine: string, recheck: Recheck, cluster: ClusterState, runtime: Runtime): Promise<LateFinding | undefined> {
+  const turn = await openTurn(machine, recheck, cluster, runtime);
+  if (typeof turn === 'string') return turn === 'no-baseline' ? nothingFound : undefined;
+  if (recheck.unusedUpdate !== undefined) return judgeFirstStart(turn.step, turn.context);
+  const regressions = await listLateFailures(turn.step, turn.context);
+  return regressions && { regressions, verdict: 'broken' };
 }
 
 function toLateDamage(
-  { run, title, copies, followsRestart }: Recheck,
-  failures: readonly string[],
+  { run, title, copies, unusedUpdate }: Recheck,
+  { regressions, verdict, removedByRun }: LateFinding,
   sinceMs: number,
 ): UnverifiedTurn | undefined {
-  const since =
-    followsRestart === true
-      ? 'its update has come into use with a later start, and since then'
-      : 'it worked after its update, but since then';
-  const cause = toSingleLine(`${since} ${failures.join('; ')}`, maxReasonLength);
-  const advice = [
-    { text: 'check the log on the machine', command: 'journalctl -b -e' },
-    { text: 'to see what was installed', command: `proxroll report ${run}` },
-  ];
-  return failures.length === 0 ? undefined : { run, title, copies, cause, advice, sinceMs, verdict: 'broken', isLate: true };
+  if (regressions.length === 0) return undefined;
+  const since = unusedUpdate === undefined ? 'it worked after its update, but since then' : 'it was restarted, and since then';
+  const headline = toSingleLine(`${since} ${[...new Set(regressions)].join('; ')}`, maxReasonLength);
+  const advice =
+    verdict === 'doubtful'
+      ? toAdviceSteps(formatDoubtAdvice(`${parseGuestTitle(title)?.vmid ?? title}`))
+      : [
+          { text: 'check the log on the machine', command: 'journalctl -b -e' },
+          { text: 'to see what was installed', command: `proxroll report ${run}` },
+        ];
+  const turn = { run, title, copies, advice, sinceMs, verdict, isLate: true, ...omitUndefined({ removedByRun }) } as const;
+  if (unusedUpdate === undefined) return { ...turn, cause: headline };
+  const brief = { headline, unusedUpdate: { description: unusedUpdate, hasCopy: copies.length > 0 } };
+  return { ...turn, cause: `${headline}; the first suspect is ${unusedUpdate}`, brief };
 }

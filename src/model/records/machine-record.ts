@@ -66,7 +66,12 @@ export const machineRecordSchema = z.object({
   /** The turn whose services the next refresh checks once more. Its copy waits for that after a repair, or once a refresh has missed it. */
   recheck: unverifiedTurnSchema
     .pick({ run: true, title: true, copies: true })
-    .extend({ atMs: z.number(), holdsCopy: z.literal(true).optional(), followsRestart: z.literal(true).optional() })
+    .extend({
+      atMs: z.number(),
+      holdsCopy: z.literal(true).optional(),
+      /** Describes the update that a later start has put to use. The check is then that update's verification. */
+      unusedUpdate: z.string().optional(),
+    })
     .optional(),
   /** It is missing for a node. */
   patchDates: patchDatesSchema.optional(),
