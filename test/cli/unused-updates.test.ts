@@ -229,7 +229,10 @@ for (const [what, lost, symptom] of [
     await until(9);
     const text = warnings.at(-1) ?? '';
     assert.match(text, /app100 may be broken after its update.*first suspect is the update to vendor-node 2\.0/);
-    assert.ok(text.includes(symptom) && text.includes(rollback), text);
+    assert.ok(
+      [symptom, rollback, 'proxroll dismiss 100'].every((part) => text.includes(part)),
+      text,
+    );
     await until(12);
     assert.deepEqual(guest.snapshots, [snapshot]);
   });

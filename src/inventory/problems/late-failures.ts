@@ -48,7 +48,7 @@ export async function recheckUpdatedMachines(runtime: Runtime, cluster: ClusterS
       nowMs - recheck.atMs > maxAgeMs ? nothingFound : inspect(title, recheck, cluster, runtime),
     ).finally(release);
     // The inventory shows a machine that does not answer, and the next refresh tries again.
-    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs));
+    if (result !== undefined && !('why' in result)) found.set(getKey(recheck), toLateDamage(recheck, result, nowMs, runtime));
   };
   await Promise.all((await readMachineRecords(runtime.ports.store, cluster)).map(check));
   const runs = new Map<string, RunState>();
@@ -110,10 +110,12 @@ function toLateDamage(
   { run, title, copies, unusedUpdate }: Recheck,
   { regressions, verdict, removedByRun }: LateFinding,
   sinceMs: number,
+  runtime: Runtime,
 ): UnverifiedTurn | undefined {
   if (regressions.length === 0) return undefined;
   const since = unusedUpdate === undefined ? 'it worked after its update, but since then' : 'it was restarted, and since then';
-  const headline = toSingleLine(`${since} ${[...new Set(regressions)].join('; ')}`, maxReasonLength);
+  const text = `${since} ${[...new Set(regressions)].join('; ')}`;
+  const headline = toSingleLine(runtime.redact?.(text) ?? text, maxReasonLength);
   const advice =
     verdict === 'doubtful'
       ? toAdviceSteps(formatDoubtAdvice(`${parseGuestTitle(title)?.vmid ?? title}`))
@@ -124,5 +126,5 @@ function toLateDamage(
   const turn = { run, title, copies, advice, sinceMs, verdict, isLate: true, ...omitUndefined({ removedByRun }) } as const;
   if (unusedUpdate === undefined) return { ...turn, cause: headline };
   const brief = { headline, unusedUpdate: { description: unusedUpdate, hasCopy: copies.length > 0 } };
-  return { ...turn, cause: `${headline}; the first suspect is ${unusedUpdate}`, brief };
+  return { ...turn, cause: `${headline}; the first suspect is ${unusedUpdate}`, ...(verdict === 'broken' && { brief }) };
 }

@@ -40,7 +40,7 @@ async function listWarnings(
 ): Promise<readonly object[]> {
   const events: object[] = [];
   await warnOfEndedWorkloads({
-    perRun,
+    perRun: { ...perRun, machineRecords: Promise.resolve([]) },
     runtime: { stages: { later } },
     state: () => ({ baselines: [{ guests: [{ title: 'other' }, baseline] }], warnings: [], ...more }),
     record: ({ advice: _advice, ...event }: { advice: string }) => Promise.resolve(void events.push(event)),
