@@ -177,6 +177,8 @@ function renameGuest(life: Life, guest: SimGuest): void {
   guest.formerNames.unshift(guest.name);
   Object.assign(guest, { name, spec: { ...guest.spec, name } });
   Object.assign(getSystem(guest), { name: `${guest.title} (${name})` });
+  // The configuration of a restored guest is no longer generated.
+  guest.set(guest.kind === 'lxc' ? 'hostname' : 'name', name);
   guest.applyPendingConfig();
   life.recordPlanChange(guest.title, `is renamed to ${name}`);
 }
