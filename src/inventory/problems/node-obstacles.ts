@@ -37,8 +37,11 @@ export function recheckNodeObstacle(
       windows: [],
     });
     if (now === undefined) {
+      // No other run of the node can start before the unfinished one has ended.
       const advice = toAdviceSteps(
-        rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
+        hasUnfinishedRun
+          ? 'the next scheduled run catches up, once the unfinished run has ended'
+          : rich`you need not act, because the next scheduled run catches up; to do that now: ${cmd`proxroll run${formatNodeRetryOption(title, schedule)} --now`}`,
       );
       return { ...work, brief: undefined, cause: endedCause, advice, obstacle: { checks } };
     }
