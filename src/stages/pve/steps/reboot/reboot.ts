@@ -25,6 +25,7 @@ import { formatList } from '../../../../model/text/format.ts';
 import { buildPreRebootSummary } from '../../../../model/cluster/node-summary.ts';
 import type { HoldFileContents } from '../../../../model/cluster/node.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
+import { compareVersions } from '../../../../model/packages/version.ts';
 import { PauseError } from '../../../../model/run/pause.ts';
 import { mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../../model/cluster/cluster-state.ts';
@@ -65,8 +66,8 @@ import { warnOfCutTransfers } from '../../discovery/storage/share-writers.ts';
 import { suspendAutostart } from './suspend-autostart.ts';
 
 /**
- * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
- * older release started the step.
+ * The node's boot ID and `kernelBefore`. The other keys summarise the node's condition (`NodeCondition`) for reports. All but the ID are
+ * missing if an older release started the step.
  */
 interface BeforeReboot {
   readonly [key: string]: string;
@@ -81,7 +82,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const seen = context.getClusterState();
     const { host } = getNodeOrThrow(seen, node);
     const storages = mapQueryResult(seen.storages, (all) => all.filter((storage) => storage.node === node));
-    return { bootId, ...(host.answered ? buildPreRebootSummary(host.facts, storages) : {}) };
+    const kernel = host.answered && host.facts.kernel.known ? { kernelBefore: host.facts.kernel.value.running } : {};
+    return { bootId, ...kernel, ...(host.answered ? buildPreRebootSummary(host.facts, storages) : {}) };
   },
   // Quorum, Ceph health and bootability are not checked here, because they need the full cluster state. `assertSafeToReboot` checks them
   // right before the reboot is requested.
@@ -145,7 +147,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
   // The probe throws while the node is down. The engine keeps retrying it until the step times out.
-  probe: async ({ node, expectedKernel, by, trial }, { bootId }, context) => {
+  probe: async ({ node, expectedKernel, by, trial }, { bootId, kernelBefore }, context) => {
     const shell = getHostShell(context, node);
     const boot = await runQuery(shell, kernelBootIdQuery);
     const now = by === 'soft' && isSameBootIgnoringSoftReboots(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
@@ -180,6 +182,10 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
           kernel: running,
           detail: `kernel ${running}, which someone pinned during the run; ${expectedKernel} is not in use`,
         };
+      // Somebody may have installed a newer kernel since this step was planned. It is then verified like any other new one.
+      const isChosen = (pinned ?? pinnedForNextBoot ?? trial ?? findNodeRollback(context.runtime.config)) !== undefined;
+      if (!isChosen && kernelBefore !== undefined && [expectedKernel, kernelBefore].every((other) => compareVersions(running, other) > 0))
+        return { yes: true, kernel: running, detail: `kernel ${running}, which someone installed during the run` };
       throw new PauseError('reboot.old-kernel', {
         headline: `${node} booted an unexpected kernel`,
         evidence: `it is running ${running} instead of ${expectedKernel}`,

@@ -444,6 +444,19 @@ test('pauses if the node boots another kernel, unless somebody has pinned that k
   await assert.rejects(probe(), { code: 'reboot.old-kernel' });
 });
 
+test('accepts a newer kernel that somebody has installed since the reboot was planned', async () => {
+  const harness = await createHarness(`nodes: { pve2: { kernels: [${newKernel}] } }`);
+  const { run, probe } = await begin(harness, { expectedKernel: '6.14.11-5-pve' });
+  await run();
+  await harness.advance(180_000);
+  assert.deepEqual(await probe(), { yes: true, kernel: newKernel, detail: 'kernel 6.17.4-2-pve, which someone installed during the run' });
+});
+
+test('pauses if the node comes back on its previous kernel, although an older one was expected', async () => {
+  const { probe } = await bootOldKernel({ expectedKernel: '6.14.11-3-pve' });
+  await assert.rejects(probe(), { code: 'reboot.old-kernel', message: /unexpected kernel/ });
+});
+
 test('arms a trial boot again, and pauses if the node falls back to its old kernel', async () => {
   const { harness, probe } = await bootOldKernel({ trial });
   await assert.rejects(probe(), { code: 'reboot.old-kernel', message: /came back on its old kernel/ });
