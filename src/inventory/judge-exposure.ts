@@ -19,7 +19,7 @@ import { toAdviceSteps } from '../model/text/advice-steps.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { ignoreDiskFullError } from '../ports/store.ts';
 import { deleteEndedDismissals } from './update-dismissals.ts';
-import { findAwaitedMachine, readPausedRuns } from './waiting-machines.ts';
+import { findAwaitedMachine, readAwaitedGuest, readPausedRuns } from './waiting-machines.ts';
 
 const maxRememberedApprovals = 10;
 const maxSummaryLength = 400;
@@ -91,6 +91,7 @@ async function judgeRows(
   }));
   const timetable = JSON.stringify([isTimerOn, schedules.map(({ times, settings }) => [times, settings])]);
   const { runs: pausedRuns, findForRow: findReservation } = await readPausedRuns(ports.store);
+  const awaitedGuest = await readAwaitedGuest(ports.store);
   const judged = rows.flatMap((row) => {
     const earlier = findExposureVerdict(before.verdicts, row);
     const hasMissedRun = earlier?.level === 'overdue' && earlier.runAtMs !== undefined;
@@ -128,7 +129,7 @@ async function judgeRows(
       sinceMs: exposure.sinceMs,
       mayBeOrdinary: 'packages' in exposure ? exposure.mayBeOrdinary : undefined,
       runAtMs: hasOtherTimes ? undefined : run?.atMs,
-      waitsFor: findAwaitedMachine(judgement, config),
+      waitsFor: findAwaitedMachine(judgement, config, awaitedGuest),
       ...text,
     };
   });

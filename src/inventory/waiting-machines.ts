@@ -7,6 +7,9 @@ import type { Judgement } from '../model/inventory/exposure-rule.ts';
 import type { InventoryRow } from '../model/inventory/inventory.ts';
 import type { Reservation } from '../model/run/reservation.ts';
 import type { StateStore } from '../ports/store.ts';
+import { readRecordSummary } from '../engine/records/record-store.ts';
+import { listDamagedVmids } from '../gates/kernels/damaged-guests.ts';
+import { readRecordedTrials } from '../stages/pve/discovery/kernels/update-trials.ts';
 
 interface PausedRuns {
   readonly runs: readonly Reservation[];
@@ -29,7 +32,20 @@ function isRowReserved({ kind, title, node = '', vmid = 0 }: InventoryRow, { has
   return kind === 'node' ? hasNodeWork : nodes.includes(node) || vmids.includes(vmid) || machines.includes(title);
 }
 
+/** Returns the title of a damaged guest for which updates of nodes wait. */
+export async function readAwaitedGuest(store: StateStore): Promise<string | undefined> {
+  const vmids = listDamagedVmids(await readRecordedTrials(store));
+  const { machines } = vmids.length === 0 ? { machines: [] } : await readRecordSummary(store);
+  return machines.find(({ guest }) => guest !== undefined && vmids.includes(guest.vmid))?.title;
+}
+
 /** A fix that has failed elsewhere needs no such link, because the run opens a problem for each machine that waits for it. */
-export function findAwaitedMachine({ exposure, cause }: Judgement, config: ScheduleEnvironment['config']): string | undefined {
-  return cause === 'withheld' && exposure.kind === 'withheld' && exposure.cause === 'lead-node' ? getLeadNode(config) : undefined;
+export function findAwaitedMachine(
+  { exposure, cause }: Judgement,
+  config: ScheduleEnvironment['config'],
+  awaitedGuest: string | undefined,
+): string | undefined {
+  if (cause !== 'withheld' || exposure.kind !== 'withheld') return undefined;
+  if (exposure.cause === 'damaged-guest') return awaitedGuest;
+  return exposure.cause === 'lead-node' ? getLeadNode(config) : undefined;
 }

@@ -93,7 +93,10 @@ export function isExplainedByProblem(verdict: ExposureVerdict, problems: readonl
 
 /** Returns true if the fix waits for another machine, whose problem has a weekly reminder. */
 export function isExplainedByOtherMachine(verdict: ExposureVerdict, problems: readonly MachineProblem[]): boolean {
-  return verdict.waitsFor !== undefined && isExplainedByProblem({ ...verdict, machine: verdict.waitsFor }, problems);
+  const { waitsFor } = verdict;
+  // Guests are matched by their VMID. A dismissed one has no reminder that could name the waiting node.
+  const vmid = problems.find(({ machine, dismissal }) => machine === waitsFor && dismissal === undefined)?.vmid ?? verdict.vmid;
+  return waitsFor !== undefined && isExplainedByProblem({ ...verdict, machine: waitsFor, vmid }, problems);
 }
 
 /** Adds one problem for each machine with an overdue exposure that no other problem explains. */

@@ -124,13 +124,14 @@ test('only the suspect versions wait for a damaged guest, and its problem is the
   await site.until(11, '09:00');
   const fixes = ['pve1', 'pve2', 'pve3'].map((node) => world.node(node).apt.installed.get('sudo'));
   assert.deepEqual([fixes, listVersions()], [['3.5.4-102', '3.5.4-102', '3.5.4-102'], before]);
+  await site.until(15, '09:00');
   assert.deepEqual(
     site.messages.slice(sent).filter(({ severity }) => severity !== 'info'),
     [],
   );
 
   repair();
-  await site.until(13, '09:00');
+  await site.until(17, '09:00');
   assert.deepEqual(listVersions(), ['6.14.11-101', '6.9.1']);
 });
 
