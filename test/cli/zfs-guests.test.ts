@@ -7,7 +7,8 @@ import { publishPackages } from '../../sim/packages/apt.ts';
 const replicated = { replicas: { pve2: { ageMs: 60_000 } } };
 
 async function createSite(spec: Partial<GuestSpec>, settings = 'snapshot: if-possible') {
-  const guests = { 110: buildContainer('wiki', { pending: [{ ...securityFix, origin: 'Debian:13.2/stable' }] }, spec) };
+  // No process has this package loaded, so only a rollback stops the guest.
+  const guests = { 110: buildContainer('wiki', { pending: [{ ...securityFix, name: 'tzdata', origin: 'Debian:13.2/stable' }] }, spec) };
   const site = await NightlySite.create(guests, `guests.patch: { all: { ${settings} } }`, 'targets: wiki');
   const { program } = site;
   const guest = program.world.guest(110);
@@ -25,7 +26,7 @@ async function createSite(spec: Partial<GuestSpec>, settings = 'snapshot: if-pos
     atUpgrade,
     syncAtUpgrade: (minutes: number) => atUpgrade(() => (guest.replicatesUntilMs = program.clock.now() + minutes * 60_000)),
     listAlarms: () => site.messages.filter(({ severity }) => severity === 'warning' || severity === 'error'),
-    isPatched: () => guest.inside?.apt.installed.get('libexpat1') === '2.7.1-2+deb13u1',
+    isPatched: () => guest.inside?.apt.installed.get('tzdata') === '2.7.1-2+deb13u1',
   };
 }
 

@@ -203,7 +203,7 @@ testTask('Close the problem of a guest that you have repaired', {
     assert.doesNotMatch((await repaired.follow(1))[1] ?? '', /Open problem/);
     const accepted = await leaveGuestBroken(start);
     await accepted.follow(2);
-    assert.doesNotMatch(await accepted.type('proxroll updates vaultwarden'), /Open problem/);
+    assert.match(await accepted.type('proxroll updates vaultwarden'), /Open problem of ct 112 \(vaultwarden\): needs repair, dismissed/);
     assert.match((await accepted.follow(3))[0] ?? '', /on its node: pct delsnapshot 112 proxroll-/);
   },
   failures: {
