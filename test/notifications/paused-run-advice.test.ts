@@ -32,4 +32,8 @@ test('the advice about a paused run names no command that is refused or stops no
     );
     assert.match(status, /after finishing the paused run of schedule weekly: proxroll resume --now And then: proxroll run 100/);
     assert.doesNotMatch(status, /does not know why|proxroll run pve/);
+    assert.equal((await type('proxroll resume --now')).exit, 0);
+    // The run ends after the reboot of proxroll's own node.
+    await passDays(1 / 24);
+    assert.equal((await type('proxroll run 100 --yes')).exit, 0);
   }));
