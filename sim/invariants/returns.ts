@@ -95,8 +95,19 @@ function listStandingFailures(
   };
   const from = resumes.filter(wasAnnounced).at(-1)?.at ?? began.at;
   const until = Math.min(at, run.find(({ event }) => event.type === 'node.done' && event.node === node)?.at ?? at);
+  // "Start at boot" after a power cut is no attempt of the run to bring a guest back.
+  const isAutostart = (vmid: number, index: number): boolean => {
+    const cut = facts
+      .slice(from, index)
+      .filter(({ event }) => event.type === 'node.down' && event.node === node && event.how === 'power')
+      .at(-1);
+    return (
+      cut !== undefined && !world.log.commands.some((one) => 'vmid' in one && one.vmid === vmid && cut.index <= one.at && one.at <= index)
+    );
+  };
   const failures = refusals.flatMap(({ event, index, atMs: failedMs }): readonly Failure[] => {
-    if (event.type !== 'guest.refused' || event.node !== node || index < from || index >= until) return [];
+    if (event.type !== 'guest.refused' || event.node !== node || index < from || index >= until || isAutostart(event.vmid, index))
+      return [];
     const { vmid, title } = event;
     const guest = world.guests.find(vmid);
     const hasArrived = facts
