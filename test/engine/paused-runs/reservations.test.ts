@@ -67,6 +67,12 @@ test('a half-upgraded node keeps only its own guest unpatched, and is reminded o
   assert.deepEqual(others, []);
   assert.equal((await type('status')).exit, 4);
   assert.match((await type('plan --schedule nightly')).output, /ct 111 \(shop\).*it waits for the paused run of schedule monthly/);
+  // Simulated days would pass while the command loads these modules.
+  await Promise.all([
+    import('../../../sim/rehearsal/rehearse.ts'),
+    import('../../../sim/rehearsal/fail-option.ts'),
+    import('../../../sim/rehearsal/new-kernel.ts'),
+  ]);
   const rehearsal = await type('rehearse --schedule nightly');
   assert.equal(rehearsal.exit, 0, rehearsal.output);
   assert.doesNotMatch((await type('updates --refresh')).output, /lists were not refreshed/);

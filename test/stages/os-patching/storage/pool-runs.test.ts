@@ -5,6 +5,8 @@ import { poolFaults } from '../../../../sim/faults/pool.ts';
 import { GiB, MiB } from '../../../../sim/world/spec.ts';
 import { asVm, buildThinGuest, PoolSite, update } from './pool-site.ts';
 
+/** Only a rollback stops such a guest. */
+const withoutRestart = 'snapshot: true, reboot: never';
 const leftRunning = { isUp: true, hasDisks: true, isPatched: true, snapshots: 1 };
 const rolledBack = { isUp: true, hasDisks: true, isPatched: false, snapshots: 0 };
 
@@ -19,7 +21,7 @@ for (const [title, spec] of [
   ['a VM', asVm],
 ] as const)
   test(`does not stop ${title} for a rollback above LVM's threshold`, async () => {
-    const site = await createBreakingSite({ 101: buildThinGuest('web', spec) }, 'snapshot: true', { thinThreshold: 80 });
+    const site = await createBreakingSite({ 101: buildThinGuest('web', spec) }, withoutRestart, { thinThreshold: 80 });
     site.atUpgrade(() => site.fillTo(82));
     await site.nights.passNights();
     assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
@@ -30,7 +32,7 @@ for (const [title, spec] of [
   });
 
 test('starts a guest again whose pool has passed the threshold during its shutdown', async () => {
-  const site = await createBreakingSite({ 101: buildThinGuest('web') }, 'snapshot: true', { thinThreshold: 80 });
+  const site = await createBreakingSite({ 101: buildThinGuest('web') }, withoutRestart, { thinThreshold: 80 });
   site.once(
     ({ type }) => type === 'guest.stopped',
     () => site.fillTo(82),
@@ -45,7 +47,7 @@ test('does not stop a VM whose thick zvol has written more than its pool has fre
     { ...asVm, storage: 'zfs', diskBytes: 32 * GiB, thickDataBytes: 20 * GiB },
     { pending: [{ ...update, bytes: 800 * MiB }] },
   );
-  const site = await createBreakingSite({ 101: guest });
+  const site = await createBreakingSite({ 101: guest }, withoutRestart);
   site.atUpgrade(() => site.fillTo(99.8, 'zfs'));
   await site.nights.passNights();
   assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
@@ -61,7 +63,7 @@ for (const [addition, advice] of [
   ['cloned-snapshot', /needs these clones of newer snapshots to be destroyed first: zfs\/clone-of-subvol-101-disk-0/],
 ] as const)
   test(`leaves a container with a newer ${addition} running, and says how to roll it back`, async () => {
-    const site = await createBreakingSite({ 101: buildThinGuest('web', { storage: 'zfs' }) });
+    const site = await createBreakingSite({ 101: buildThinGuest('web', { storage: 'zfs' }) }, withoutRestart);
     site.atUpgrade(() => site.inject(poolFaults.addsToZfs(101, addition)));
     await site.nights.passNights();
     assert.deepEqual([site.describe(101), site.program.world.guest(101).interruptions], [leftRunning, []]);
