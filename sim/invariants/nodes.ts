@@ -277,10 +277,11 @@ export function checkReportedNodesPatched(history: RunHistory): string | undefin
   for (const [index, { event, patchStates, atMs }] of journal.entries()) {
     if (event.type !== 'run.finished') continue;
     // A later run refreshes the package lists and may pin a kernel, so the final state of the world says nothing about this report.
-    // Neither does it after the days until the timer's next start, even if that was refused.
+    // Neither does it after the days until the timer's next start, even if that was refused, or after a node's later power cycle.
     const isFollowed =
       journal.slice(index).some((later) => later.event.type === 'run.began') ||
-      history.processes.some((process) => process.isStartedByTimer && process.atMs > atMs);
+      history.processes.some((process) => process.isStartedByTimer && process.atMs > atMs) ||
+      history.facts.some((fact) => fact.atMs > atMs && fact.event.type === 'node.down' && fact.event.how === 'power');
     const states = (isFollowed ? patchStates : undefined) ?? capturePatchStates(history);
     const past = journal.slice(0, index + 1);
     const what = findUnpatchedMachine(
