@@ -59,6 +59,11 @@ test('the backup from before an upgrade is deleted once the remaining restart is
   assert.equal(earlier.length, 2);
   program.config = configure();
   await runLater(program);
+  assert.ok(listVolumes(program).includes(earlier[0] ?? ''));
+  // The refresh compares the restarted guest with its state before that upgrade.
+  await program.clock.pass(3 * 3_600_000);
+  await program.calls(['updates', '--refresh']);
+  await runLater(program);
   assert.equal(listVolumes(program).length, 1);
   assert.ok(listVolumes(program).every((volume) => !earlier.includes(volume)));
 });

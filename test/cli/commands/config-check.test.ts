@@ -131,7 +131,7 @@ schedules:
 `;
   const { exit, lines } = await checked(text, cluster);
   assert.deepEqual(
-    lines.map((line) => line.replace(`${configFile}:`, '').replace(/: (correct|to patch) .*/, '')),
+    lines.map((line) => line.replace(`${configFile}:`, '').replace(/: (correct|for the line) .*/, '')),
     [
       '13:5: schedules.monthly.schedule: no run can ever start, because no maintenance window is open at first Sun of the month 03:00; change schedule or windows',
       '8:9: schedules.nightly.targets: no node, guest or machine matches the target dns2: did you mean dns1?',
