@@ -62,8 +62,8 @@ export async function runCli(argv: readonly string[], environment: CliEnvironmen
 
 async function runCommand(argv: readonly string[], session: CliSession): Promise<{ readonly exit: ExitCode; readonly error?: JsonError }> {
   try {
-    if (argv.join(' ') === 'help all') buildCliProgram(session, allCommands).help();
-    await buildCliProgram(session).parseAsync([...translateOldCommand(argv)], { from: 'user' });
+    if (argv.join(' ') === 'help all') buildCliProgram(session, allCommands).outputHelp();
+    else await buildCliProgram(session).parseAsync([...translateOldCommand(argv)], { from: 'user' });
     return { exit: session.exit };
   } catch (error) {
     if (error instanceof CommanderError)
