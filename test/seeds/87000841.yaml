@@ -242,12 +242,6 @@ config:
   lead_days: 14
   timer: approved-plans
 do:
-  - when: pve/pve1/rejoin done
-    node: pve1
-    cannot-start:
-      - 100
-      - 101
-      - 102
   - when: pve/pve2/rejoin done
     node: pve2
     cannot-start:

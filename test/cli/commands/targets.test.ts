@@ -112,15 +112,15 @@ test('plans a group once the advised line is added', async () => {
   const program = await createCluster();
   program.config = 'guests: { patch: { 202: wiki } }\n';
   const [line] = /guests: \{ patch: .*\}/.exec(toOneLine((await program.calls(['plan', 'tag:web'])).err)) ?? [];
-  assert.equal(line, 'guests: { patch: { tag:web: true } }');
+  assert.equal(line, 'guests: { patch: { tag:web: { snapshot: if-possible } } }');
   program.config += line;
-  assert.match((await program.calls(['plan', 'tag:web'])).out, /^guests\n {2}ct 201 \(pihole\) .*\n {2}ct 203 \(shop\) /);
+  assert.match((await program.calls(['plan', 'tag:web'])).out, /^guests\n {2}ct 201 \(pihole\) .*\n(?: {3}.*\n)* {2}ct 203 \(shop\) /);
 });
 
 test('starts nothing for a target that cannot be used', async () => {
   const program = await createCluster();
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [['run', 'shop', '--yes'], /does not select ct 203 \(shop\) for patching.*guests: \{ patch: \{ 203: shop \} \}/],
+    [['run', 'shop', '--yes'], /does not select ct 203 \(shop\) for patching.*proxroll guests 203/],
     [['plan', 'pihole', 'pihloe'], /no node, guest or machine matches the target pihloe.*did you mean pihole\?/],
     [['check', 'tag:db'], /no guest matches the target tag:db/],
     [['plan', 'pve2', 'pihole', '--stage', 'guests'], /--stage leaves out pve2/],
