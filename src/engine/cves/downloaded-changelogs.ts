@@ -8,6 +8,11 @@ import { fetchPendingCves } from './pending-cves.ts';
 export async function readDownloadedChangelogs(machine: string, context: RunContext): Promise<void> {
   const { nodePlans = [], machines = [] } = context.state().plan ?? {};
   const set = [...nodePlans, ...machines].find(({ node }) => node === machine)?.set;
-  if (set !== undefined && set.isDowngrade !== true)
-    await fetchPendingCves(getHostShell(context, machine), set.changes, context.runtime.ports, 0);
+  if (set === undefined || set.isDowngrade === true || context.stop.aborted) return;
+  // A machine that hangs must not keep the service from stopping in time.
+  const done = new AbortController();
+  const stopped = new Promise((resolve) => context.stop.addEventListener('abort', resolve, { signal: done.signal }));
+  await Promise.race([fetchPendingCves(getHostShell(context, machine), set.changes, context.runtime.ports, 0), stopped]).finally(() =>
+    done.abort(),
+  );
 }
