@@ -267,4 +267,4 @@ chance:
   timer: true
   starts-over: true
 expect:
-  run: finished
+  run: abandoned

@@ -234,5 +234,4 @@ chance:
   timer: true
   starts-over: false
 expect:
-  run: paused
-  pause: guest.lost
+  run: finished

@@ -189,7 +189,9 @@ for (const policy of ['shutdown', 'migrate'])
     const program = await makeSite({ 101: desktop, 110: wiki }, config, { pve3: {} });
     assert.deepEqual(await fireTimer(program), { ...withoutPve2, rebooted: [], stopped: [110] });
     assert.deepEqual([hasFix(program, 'pve2'), hasFix(program, 110)], [true, true]);
-    assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [] });
+    // The container still runs the old library, and has no way back, so its restart waits for that of its node.
+    const problems = ['ct 110 (wiki) unpatched', 'pve2 unpatched'];
+    assert.deepEqual(await fireTimer(program, 7), { ...withoutPve2, rebooted: [], problems });
     program.world.guest(101).shutdownMs = undefined;
     assert.deepEqual(await fireTimer(program, 7), { ...caughtUp, stopped: [101, 110] });
   });
