@@ -41,7 +41,7 @@ test('does not repeat a rollback that has not helped, until the guest has passed
   await site.passNights();
   assert.deepEqual([countRollbacks(site), inside.apt.upgradable, listSimRejections(world)], [1, [], []]);
   assert.match(plan, /no rollback for what an earlier one did not repair: service db.service is not running/);
-  assert.match(await read(site, 'status', '--verbose'), /still starting.*raise deadlines.rejoin.*an earlier rollback did not repair/);
+  assert.match(await read(site, 'status', '--verbose'), /still starting.*an earlier rollback did not repair.*raise deadlines.rejoin/);
 
   await install({ name: 'tzdata', from: '2025b-4', to: '2026a-1', origin: 'Debian' });
   await install({ ...libc, from: '2.41-13', to: '2.41-14' });
