@@ -168,8 +168,8 @@ function isFailedUpdateWithheld({ title, harmfulUpdate }: MachineRecord, state: 
 }
 
 /**
- * A turn that has changed the machine shows that its obstacle is gone, even if it has then failed for another reason. One that has failed at
- * broken repositories has not looked at that obstacle, which must then no longer be quoted as the present one.
+ * A turn that has changed the machine shows that its obstacle is gone, even if it has then failed for another reason. A turn that has failed
+ * at broken repositories has not checked that obstacle, so the obstacle is no longer reported as the current cause.
  */
 function endEarlierSkip(record: MachineRecord, state: RunState): MachineRecord {
   const { title, lastTurn, unfinished, repositoryFault, outage } = record;

@@ -1,6 +1,6 @@
 /**
  * An update that has never run is not verified. Its guest keeps the copy from before it, and it is the first suspect if the next start
- * fails. Whoever restarts the machine, a refresh then judges it against the baseline from before that update, because a later baseline may
+ * fails. After any restart of the machine, a refresh judges it against the baseline from before that update, because a later baseline may
  * already have the damage.
  */
 import type { Inventory } from '../inventory/inventory.ts';

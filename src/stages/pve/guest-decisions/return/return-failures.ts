@@ -179,7 +179,7 @@ export function findReturnFailure(step: MoveGuestsBackStep, situation: Situation
   return isSuspicious ? createPause(node, failures, nextNode, situation) : undefined;
 }
 
-/** Guests that are at home and merely do not start are reported when the run ends. One that is away needs the pause to get back. */
+/** A guest that fails to start on its own node is reported when the run ends. A guest on another node needs the pause to return. */
 function areOnlyStartsLeft(node: string, failures: readonly ReturnFailure[], { temporaryChanges }: RunState): boolean {
   const isAway = temporaryChanges.some((change) => (change.kind === 'guest-moved' || change.kind === 'ha-moved') && change.home === node);
   return !isAway && failures.every(({ operation, by }) => operation === 'start' && by === 'ours');
