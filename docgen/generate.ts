@@ -16,7 +16,7 @@ import { renderJsonReference } from './json-reference.ts';
 import { renderConfigManPage, renderProgramManPage } from './man-pages.ts';
 import { renderConfigurationPage } from './configuration-page.ts';
 import { renderDemoSvg, renderFirstRunSvg } from './terminal-pictures.ts';
-import { renderProblemsMarkdown, renderProblemsHtml } from './problems.ts';
+import { renderProblemsMarkdown } from './problems.ts';
 import { quantityExamples } from './value-notations.ts';
 
 const repositoryRoot = new URL('..', import.meta.url);
@@ -31,7 +31,6 @@ export const docGenerators: Readonly<Record<string, () => string | Promise<strin
   'docs/img/demo.svg': renderDemoSvg,
   'docs/img/first-run.svg': renderFirstRunSvg,
   'etc/config.yaml': renderExampleConfig,
-  'share/problems.html': renderProblemsHtml,
   'debian/proxroll.8': renderProgramManPage,
   'debian/proxroll-config.5': renderConfigManPage,
   'debian/completions/proxroll': renderBashCompletion,

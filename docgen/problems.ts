@@ -1,12 +1,9 @@
 /** Generates `docs/problems.md`, which lists every check, pause and exit code with the text that `proxroll explain` prints. */
 import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
 import { Exit, exitCodeExplanations } from '../src/cli/errors/exit-codes.ts';
-import { getProblemExplanationsByCode } from '../src/cli/commands/explain.ts';
 import type { ProblemCodeExplanation } from '../src/model/run/finding.ts';
 import type { PauseCode } from '../src/model/run/pause.ts';
 import { toTextParts, type RichText } from '../src/model/text/rich-text.ts';
-import { markup, type SafeHtml } from '../src/report/html/markup.ts';
-import { reportStylesheet } from '../src/report/html/stylesheet.ts';
 import { pveCheckExplanations } from '../src/stages/pve/preflight-checks/explanations.ts';
 import { releaseCheckExplanations } from '../src/stages/pve/release-upgrade/explanations.ts';
 import type { CheckName } from '../src/stages/pve/preflight-checks/preflight.ts';
@@ -90,43 +87,12 @@ With \`--if-needed\`, \`drain\` exits with 3 if a guest has started on the drain
 `;
 }
 
-/** Renders the page that notifications and alerts link to, with an anchor for each code. Proxmox VE's web server serves it. */
-export async function renderProblemsHtml(): Promise<string> {
-  const entry = ([code, { means, fix, more = '' }]: readonly [string, ProblemCodeExplanation]) =>
-    markup`<section id="${code}">
-<h2><code>${code}</code>${/^\d$/.test(code) ? ' (exit code)' : ''}</h2>
-<p>${renderInlineCode(means)}</p>
-${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(toMarkdown(fix))}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
-`;
-  return markup`<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'">
-<title>proxroll: problems and fixes</title>
-<style>${{ source: reportStylesheet }}section { margin: 1.6rem 0; padding: .1rem 1rem; } section:target { border-left: 4px solid var(--accent); background: var(--card); }</style>
-</head>
-<body>
-<header><h1>Problems and fixes</h1>
-<p>Commands are for a shell on the node that proxroll runs on, unless another one is named. <code>proxroll status</code> says what happened and what to do next.</p></header>
-<main>
-${[...getProblemExplanationsByCode()].map(entry)}</main>
-</body>
-</html>
-`.source;
-}
-
 /** Puts backticks around each command. Commands that only a semicolon separates share one pair. */
 function toMarkdown(advice: RichText): string {
   return toTextParts(advice)
     .map(({ kind, text }) => (kind === 'command' ? `\`${text}\`` : text))
     .join('')
     .replaceAll('`; `', '; ');
-}
-
-function renderInlineCode(text: string): SafeHtml {
-  return { source: markup`${text}`.source.replaceAll(/`([^`]*)`/g, '<code>$1</code>') };
 }
 
 function renderSection(name: string, { means, fix, more }: ProblemCodeExplanation): string {
