@@ -5,11 +5,14 @@ import type { DemoOptions } from '../cli/interfaces.ts';
 import { configSchema } from '../config/schema.ts';
 import { inventoryPath, readInventory } from '../engine/inventory/inventory-file.ts';
 import { serializeInventory } from '../engine/inventory/inventory-format.ts';
+import { manualPagePath } from '../model/network/address.ts';
+import { markup } from '../report/html/markup.ts';
 import type { Clock } from '../ports/clock.ts';
 import { verifyLogin } from '../web/auth/login.ts';
-import type { WebUiRequest, WebUiResponse } from '../web/http-messages.ts';
+import { buildHtmlResponse, type WebUiRequest, type WebUiResponse } from '../web/http-messages.ts';
 import { parseWebUiActionResult, type WebUiActionRequest } from '../web/page-actions.ts';
 import { createWebUiRequestHandler } from '../web/routes.ts';
+import { renderPageLayout } from '../web/views/layout.ts';
 import { backdateInventory, demoCluster, getNextSundayRunMs } from './demo-cluster.ts';
 import { demoProxmoxApi, withDemoLogin } from './demo-login.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
@@ -76,12 +79,21 @@ export async function startWebDemo({ seed, speed, version, clock, onError }: Web
     banner: 'Demo: this cluster is simulated. Start a run: an update will break the guest “shop”, and proxroll will roll it back.',
   });
   return {
-    handleRequest: withDemoLogin(handleRequest),
+    handleRequest: withDemoLogin((request) =>
+      request.path === manualPagePath ? Promise.resolve(buildManualNotice()) : handleRequest(request),
+    ),
     stop: () => {
       stopped.abort();
       return simulation;
     },
   };
+}
+
+/** The demo has no Proxmox VE that would serve the manual. */
+function buildManualNotice(): WebUiResponse {
+  const content = markup`<h1>The manual is not part of the demo</h1>
+    <p>On a node, this link opens the manual that is installed with proxroll. To read it now, begin with <code>README.md</code>, which comes with the program.</p>`;
+  return buildHtmlResponse(200, renderPageLayout({ title: 'Manual' }, content));
 }
 
 /** Creates a node that looks as if it had been in use: it has last Sunday's run, a month of history and a current plan. */

@@ -1,5 +1,5 @@
 /** Builds the name-value lines and the links that notifications contain. */
-import { getPlanPagePath, getWebUiUrl } from '../model/network/address.ts';
+import { getManualUrl, getPlanPagePath, getWebUiUrl } from '../model/network/address.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { pluralize } from '../model/text/format.ts';
 import { toSingleLineText, toSingleLine } from '../model/text/untrusted-text.ts';
@@ -75,9 +75,6 @@ export function listGuestsDownNotificationFacts(state: RunState): readonly NameV
   return titles.length === 0 ? [] : [['not running now', formatTruncatedList(titles)]];
 }
 
-/** The troubleshooting page is installed next to the Proxmox VE manual, which every node serves. */
-const problemsPage = '/pve-docs/proxroll.html';
-
 /**
  * Adds links to proxroll's web page, to the troubleshooting advice for the message's code, and to the node's shell. The last message of
  * a run also says in its text where the report is, because not every receiver can show links.
@@ -98,7 +95,7 @@ export function addNotificationLinks(message: NotificationMessage, web: string |
   const links = [
     ...(page === undefined ? [] : [page]),
     // The entry of an exit code covers many problems, and may contradict the message's own advice.
-    ...(code === undefined || /^\d$/.test(code) ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
+    ...(code === undefined || /^\d$/.test(code) ? [] : [{ label: 'What to do', url: `${getManualUrl(web)}#${encodeURIComponent(code)}` }]),
     // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
     ...(run === undefined ? [] : [{ label: `Shell on ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];

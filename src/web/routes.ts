@@ -62,6 +62,7 @@ import {
 import { renderRestrictedRunList, renderRunList } from './views/runs/run-list.ts';
 import { renderPlanView } from './views/plan/plan.ts';
 import { isRunActive } from './views/runs/run.ts';
+import { getManualUrl, manualPagePath } from '../model/network/address.ts';
 import { knownValue, unknownValue } from '../model/query-result.ts';
 import { readGuestHistory } from './guest-history.ts';
 import { renderGuestHistory } from './views/inventory/guest-history.ts';
@@ -132,6 +133,7 @@ export function createWebUiRequestHandler(dependencies: WebUiDependencies): (req
     if (method === 'GET' && path === '/script.js') return buildAssetResponse('text/javascript', (await bundleWebAssets()).script);
     if (path === dashboardStatusPath) return serveDashboardStatus(request);
     const host = parseHostHeader(request.headers['host']);
+    if (method === 'GET' && path === manualPagePath) return buildHtmlResponse(302, '', { location: getManualUrl(`https://${host}:8006`) });
     const ticket = extractPveTicketFromCookies(request.headers['cookie']);
     if (ticket === undefined) return buildHtmlResponse(401, renderAccessDeniedPage('none', host, ''));
     const login = await getLogin(ticket, request.from);

@@ -28,6 +28,12 @@ describe('the web demo', { timeout: 6 * generousTimeoutMs }, () => {
       assert.match(text, new RegExp(`(node|on pve\\d|external machine) ${status} `));
   });
 
+  test('does not send its visitor to a Proxmox VE that does not exist for the manual', async () => {
+    const { status, body } = await send('GET', '/manual', { host: 'localhost:1234' });
+    assert.equal(status, 200);
+    assert.match(body, /The manual is not part of the demo/);
+  });
+
   test('refuses requests from other websites', async () => {
     const host = '127.0.0.1:1234';
     assert.equal((await send('GET', '/', { host: 'localhost.example:1234' })).status, 403);

@@ -247,6 +247,15 @@ test('starts a run only after a confirmation, and then shows it', { skip }, asyn
   });
 });
 
+test('links to the manual on the node, under the host name of the page', { skip }, async () => {
+  const page = await startPageFixture(toJournalEntries(untilFinished));
+  await opened(page, async (tab) => {
+    const link = tab.getByRole('navigation').getByRole('link', { name: 'Manual' });
+    const response = await tab.request.get(`${page.url}${await link.getAttribute('href')}`, { maxRedirects: 0 });
+    assert.deepEqual([response.status(), response.headers()['location']], [302, 'https://localhost:8006/pve-docs/proxroll.html']);
+  });
+});
+
 test('shows an account with one pool only its own guests', { skip }, async () => {
   const page = await startPageFixture(toJournalEntries(untilFinished), { accounts: { 'eve@pve': { '/pool/office': auditor } } });
   await writeInventory(page.store, buildSampleInventory(page.now()));

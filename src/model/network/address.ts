@@ -76,6 +76,18 @@ export function getWebUiUrl(web: string): string {
   return `https://${new URL(web).hostname}:${webUiPort}`;
 }
 
+/**
+ * The manual is installed next to the Proxmox VE manual, which every node serves.
+ *
+ * @param web - The URL of the Proxmox VE web interface.
+ */
+export function getManualUrl(web: string): string {
+  return `${web}/pve-docs/proxroll.html`;
+}
+
+/** This path of the web UI redirects to the manual. Browsers keep a link's fragment, so `/manual#CODE` opens that entry. */
+export const manualPagePath = '/manual';
+
 /** Returns the path of the web UI's page that shows the plan of a named schedule, or else the plan of all machines. */
 export function getPlanPagePath(schedule: string | undefined): string {
   return schedule === undefined ? '/plan' : `/plan?schedule=${schedule}`;

@@ -1,4 +1,5 @@
 /** Renders the HTML document and the navigation that surround every view. */
+import { manualPagePath } from '../../model/network/address.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 
 export interface PageLayoutOptions {
@@ -40,7 +41,7 @@ export function renderPageLayout(
       </head>
       <body>
         <header>${banner === undefined ? emptyHtml : markup`<p class="banner">${banner}</p>`}
-          <nav><div class="brand">${logo}<span>proxroll</span></div>${accountName === undefined ? emptyHtml : markup`${links}<span class="account">${accountName}</span>`}</nav>
+          <nav><div class="brand">${logo}<span>proxroll</span></div>${accountName === undefined ? emptyHtml : markup`${links}<a href="${manualPagePath}" target="_blank">Manual</a><span class="account">${accountName}</span>`}</nav>
         </header>
         <main${currentPath === '/' ? emptyHtml : markup` class="narrow"`}${autoReload ? markup` data-awaits-login` : emptyHtml}>${content}</main>
         <dialog id="details" aria-label="Details"><form method="dialog"><button>Close</button></form><div id="details-content"></div></dialog>
