@@ -3,6 +3,7 @@
 // Same sources, same bytes: nothing of the machine, the path or the time gets in.
 import { chmod, mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
+import { basename } from 'node:path';
 import { build } from 'esbuild';
 import { inlineShippedRecipes } from './src/model/recipes/shipped-recipes.mjs';
 import { inlineWebAssets } from './src/web/bundle-assets.mjs';
@@ -92,12 +93,33 @@ const bundled = (entry, outfile) => ({
   metafile: true,
   logLevel: 'warning',
 });
+
+/** Imports a generator that is written in TypeScript, by way of a temporary bundle. */
+async function importGenerator(entry) {
+  const outfile = `dist/${basename(entry, '.ts')}.mjs`;
+  await build(bundled(entry, outfile));
+  const generator = await import(`./${outfile}`);
+  await rm(outfile);
+  return generator;
+}
+
+// An installed program has no source files in which to find the words that a support bundle may keep.
+const inlineSourceWords = {
+  name: 'inline-source-words',
+  setup(api) {
+    api.onLoad({ filter: /\/report\/bundle\/source-words\.ts$/ }, async () => {
+      const { collectSourceWords, readSources } = await importGenerator('src/report/bundle/scan-sources.ts');
+      return { contents: `export const getSourceWords = () => (${JSON.stringify(collectSourceWords(readSources('.')))});` };
+    });
+  },
+};
+
 // Node.js 18 and 20 have a code cache only for scripts. esbuild's CommonJS format has no top-level `await`, so the program is built as a
 // module without imports, and becomes the body of an async function, which src/adapters/process/code-cache.ts calls.
 const program = bundled('src/bundle-main.ts', 'dist/program.js');
 const { metafile } = await build({
   ...program,
-  plugins: [requireBuiltins, ...program.plugins],
+  plugins: [requireBuiltins, inlineSourceWords, ...program.plugins],
   define: { ...program.define, 'import.meta.url': '__importMetaUrl' },
   banner: {
     js: `(async function(require,__filename,__dirname){'use strict';const __importMetaUrl=require('node:url').pathToFileURL(__filename).href;`,
@@ -123,10 +145,8 @@ await writeFile(
 );
 for (const file of ['dist/proxroll.cjs', 'dist/proxroll.mjs']) await chmod(file, 0o755);
 
-// The JSON Schemas come from the program's zod schemas. Their generator is TypeScript, so it is bundled too, and deleted after use.
-await build(bundled('docgen/schema-files.ts', 'dist/schema-files.mjs'));
-const { renderSchemaFiles } = await import('./dist/schema-files.mjs');
-await rm('dist/schema-files.mjs');
+// The JSON Schemas come from the program's zod schemas.
+const { renderSchemaFiles } = await importGenerator('docgen/schema-files.ts');
 await rm('dist/schemas', { recursive: true, force: true });
 await mkdir('dist/schemas');
 for (const [name, text] of renderSchemaFiles()) await writeFile(`dist/schemas/${name}`, text);

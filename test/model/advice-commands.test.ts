@@ -23,7 +23,7 @@ const distinct = (texts: readonly string[]) => [...new Set(texts)];
 
 /** These files hold scripts that proxroll runs, HTML, reference text, patterns, word lists, or commands that are never part of a sentence. */
 const withoutAdvice =
-  /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|source-words)\.ts$/;
+  /^src\/(adapters|web|config\/sections)\/|\/clients\/|(release-upgrade\/steps|find-commands|command-syntax|public-words)\.ts$/;
 const sourceStrings = listSourceStrings();
 const markedCommands = sourceStrings.flatMap(({ tag, text }) => (tag === 'cmd' ? text.replaceAll(placeholder, '9') : []));
 const sourceMessages = distinct(

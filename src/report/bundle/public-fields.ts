@@ -3,7 +3,7 @@
  * not listed here is private. A field that `source-words.ts` does not know either loses its name and its whole value.
  */
 import { storedNames } from '../../model/stored-names.ts';
-import { sourceFieldNames } from './source-words.ts';
+import { getSourceWords } from './source-words.ts';
 import { splitAtSpaces } from './tokens.ts';
 
 /**
@@ -63,12 +63,9 @@ const mapFields: ReadonlySet<string> = new Set(
 const undeclaredFields = `
   below containers defaults fingerprint first hadPatience hostMs interfaces keptConffiles lasting needsRestart outdated programs ran
   replies resolves shown started stores troubles ephemeralListeners linkAddresses udpListeners udpOwners udpPorts
-  unattributedPorts wasSet whole`;
+  unattributedPorts wasSet whole brief isMention isNewestBackup isSaved news outdatedServices start`;
 
-const knownFields: ReadonlySet<string> = new Set([
-  ...splitAtSpaces(`${sourceFieldNames} ${undeclaredFields}`),
-  ...Object.values(storedNames),
-]);
+let knownFields: ReadonlySet<string> | undefined;
 
 /** Where a value is. Arrays and the `value` of a query result do not count as a level. */
 export interface FieldPosition {
@@ -89,5 +86,6 @@ export function isMapField(field: string): boolean {
 }
 
 export function isKnownField(field: string): boolean {
+  knownFields ??= new Set([...splitAtSpaces(`${getSourceWords().fieldNames} ${undeclaredFields}`), ...Object.values(storedNames)]);
   return knownFields.has(field);
 }

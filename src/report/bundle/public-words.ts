@@ -1,5 +1,5 @@
 /** Lists the words that say nothing about a site. A message or log in the bundle loses every other word. */
-import { sourceWords } from './source-words.ts';
+import { getSourceWords } from './source-words.ts';
 import { splitAtSpaces } from './tokens.ts';
 
 /** Every installation has these names and keywords, so they stay even in a field that is private. */
@@ -24,7 +24,13 @@ const toolWords = `
   wait_for_agent_lock lost_agent_lock quorate x86-64-v2-aes x86-64-v3 x86-64-v4 kvm64 images rootdir vztmpl snippets main contrib following deb.debian.org
   /usr/bin/apt-get /usr/bin/dpkg`;
 
-const fixedWords: ReadonlySet<string> = new Set([...splitAtSpaces(`${sourceWords} ${toolWords}`), ...standardNames]);
+/** Only the messages of earlier releases have these words. */
+const retiredWords = `
+  /dev/stdin /issue /prove /run/openrc/started anew apk-refresh apk-upgrade best by-repository creation del dnf-refresh dnf-upgrade
+  enabled-runtime estimates excluding hour journals list-unit-files maintainer milliseconds not-undone numeric observation plannedwork
+  probes proxroll_hook rc-service repeats retrieve saves secrets ssh-copy-id unattended unrecorded-kill year`;
+
+let fixedWords: ReadonlySet<string> | undefined;
 
 const publicShapes: readonly RegExp[] = [
   // A count, size or duration. A longer number could be a telephone number or a password.
@@ -40,6 +46,7 @@ const publicShapes: readonly RegExp[] = [
 
 /** The word must be in lower case. */
 export function isPublicWord(word: string): boolean {
+  fixedWords ??= new Set([...splitAtSpaces(`${getSourceWords().messageWords} ${toolWords} ${retiredWords}`), ...standardNames]);
   return fixedWords.has(word) || publicShapes.some((shape) => shape.test(word));
 }
 

@@ -1,6 +1,6 @@
 /** Lists the words that the output of a command may keep: those that proxroll's messages, parsers and simulator know. */
 import { isPublicWord } from '../public-words.ts';
-import { sourceOutputWords, sourceWords } from '../source-words.ts';
+import { getSourceWords } from '../source-words.ts';
 
 /** A letter may be escaped as in JSON, in a URL or by systemd. Other escapes, and a terminal's colours, match as the first group. */
 export const wordPattern: RegExp = new RegExp(
@@ -27,7 +27,8 @@ const publicShapes: readonly RegExp[] = [
 let knownWords: ReadonlySet<string> | undefined;
 
 export function isPublicOutputWord(word: string): boolean {
-  knownWords ??= new Set(`${sourceWords} ${sourceOutputWords} ${calendarWords} ${toolWords}`.split(/[^a-z\d]+/));
+  const { messageWords, outputWords } = getSourceWords();
+  knownWords ??= new Set(`${messageWords} ${outputWords} ${calendarWords} ${toolWords}`.split(/[^a-z\d]+/));
   const lowerCase = word.toLowerCase();
   return knownWords.has(lowerCase) || publicShapes.some((shape) => shape.test(lowerCase)) || isPublicWord(lowerCase);
 }
