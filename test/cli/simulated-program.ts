@@ -80,6 +80,13 @@ const noMail: Mailer = {
   probe: () => Promise.reject(new Error('there is no mail in this test')),
 };
 
+export const noSecrets: SecretSourceReader = {
+  env: () => undefined,
+  credentialsFolder: undefined,
+  run: () => Promise.reject(new Error('no programs here')),
+  read: () => Promise.reject(new Error('no file')),
+};
+
 /** Simulates a terminal at which a user answers prompts. */
 export type InteractiveTerminal = Pick<CliEnvironment, 'out' | 'err' | 'prompt' | 'onInterrupt'>;
 
@@ -115,7 +122,7 @@ export class SimulatedProgram {
   /** The timer starts the service at this time. It is `undefined` while the timer is off. */
   nextStartMs: number | undefined;
   readonly #setting: SimulatedProgramOptions;
-  readonly #read: ResolvedSecrets;
+  #read: ResolvedSecrets;
   /** Holds the text of the configuration file, including what commands have appended. */
   #config: string;
   /** Every call to another node asks for its SSH port, and parsing the configuration each time would be slow. */
@@ -134,16 +141,12 @@ export class SimulatedProgram {
   }
 
   static async make(setting: SimulatedProgramOptions): Promise<SimulatedProgram> {
-    const loaded = parseConfigText(setting.config, configFile);
-    const config = 'config' in loaded ? loaded.config : undefined;
-    const none: ResolvedSecrets = { receivers: [], logins: {}, secrets: [], problems: [] };
-    const places = setting.places ?? {
-      env: () => undefined,
-      credentialsFolder: undefined,
-      run: () => Promise.reject(new Error('no programs here')),
-      read: () => Promise.reject(new Error('no file')),
-    };
-    return new SimulatedProgram(setting, config === undefined ? none : await readSecrets(config, places));
+    return new SimulatedProgram(setting, await readSimulatedSecrets(setting.config, setting.places));
+  }
+
+  /** Reads the receivers and their secrets again, after the configuration has changed. */
+  async reloadSecrets(): Promise<void> {
+    this.#read = await readSimulatedSecrets(this.#config, this.#setting.places);
   }
 
   get receivers(): readonly NotificationReceiver[] {
@@ -392,6 +395,11 @@ export class SimulatedProgram {
     };
     return runValidatedCli(this.startedByTimer ? argv : addSchedule(argv, this.schedule), environment);
   }
+}
+
+async function readSimulatedSecrets(config: string, places: SecretSourceReader = noSecrets): Promise<ResolvedSecrets> {
+  const loaded = parseConfigText(config, configFile);
+  return 'config' in loaded ? readSecrets(loaded.config, places) : { receivers: [], logins: {}, secrets: [], problems: [] };
 }
 
 function addSchedule(argv: readonly string[], schedule: string | undefined): readonly string[] {

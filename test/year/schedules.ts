@@ -16,7 +16,13 @@ export const windowMs = 4 * hourMs;
 /** The owner renames a schedule by appending this. Observations keep the original name. */
 export const renamedSuffix = '-guests';
 
-const dayFilters: Readonly<Record<string, SiteSchedule['isDueOn']>> = { daily: () => true, sun: isSunday, 'first sunday': isFirstSunday };
+const dayFilters: Readonly<Record<string, SiteSchedule['isDueOn']>> = {
+  daily: () => true,
+  'first sunday': isFirstSunday,
+  ...Object.fromEntries(
+    ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'].map((name, offset) => [name, (day: number) => isSunday(day - offset)]),
+  ),
+};
 
 interface WrittenStarts {
   readonly schedule?: string | readonly string[];
@@ -25,7 +31,7 @@ interface WrittenStarts {
 }
 
 export function readSiteSchedules(config: string): readonly SiteSchedule[] {
-  const { schedules, schedule = schedules === undefined ? 'sun 04:00' : [] } = (parse(config) ?? {}) as WrittenStarts;
+  const { schedules, schedule = schedules === undefined ? 'sun 04:00' : [] } = (parse(config, { uniqueKeys: false }) ?? {}) as WrittenStarts;
   return Object.entries<WrittenStarts>({ default: { schedule }, ...schedules }).flatMap(([name, entry]) =>
     [entry.schedule ?? []].flat().map((text) => {
       const isDueOn = dayFilters[text.slice(0, -6)];

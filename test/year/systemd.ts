@@ -51,15 +51,22 @@ export class SimSystemd {
   }
 
   enableTimers(): void {
-    const { clock, config } = this.#program;
-    this.#schedules = readSiteSchedules(config);
-    for (const { time, isDueOn } of this.#schedules)
-      repeatDaily(clock, time, (day) => {
-        if (isDueOn(day)) clock.after(500, () => void this.#runService('timer'));
-      });
+    const { clock } = this.#program;
+    this.reloadSchedules();
     repeatDaily(clock, '06:25', () => this.#refresh());
     // The real timer asks every hour. Asking twice a day saves time, and still shows a notice that is repeated.
     for (const time of ['05:02', '17:02']) repeatDaily(clock, time, () => void this.run(['notify', 'plan']));
+  }
+
+  /** Does what `proxroll-schedule.path` does when the configuration is saved. */
+  reloadSchedules(): void {
+    const { clock, config } = this.#program;
+    const schedules = readSiteSchedules(config);
+    this.#schedules = schedules;
+    for (const { time, isDueOn } of schedules)
+      repeatDaily(clock, time, (day) => {
+        if (this.#schedules === schedules && isDueOn(day)) clock.after(500, () => void this.#runService('timer'));
+      });
   }
 
   /** Stops `proxroll.timer` and its queue. The daily refresh and the hourly check go on. Returns a function that starts it again. */
