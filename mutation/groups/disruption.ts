@@ -1,4 +1,4 @@
-/** The files under "What can stop a guest or reboot a node" in ARCHITECTURE.md, except those of other groups. */
+/** The files under "What can stop a guest or reboot a node" in `mutation/README.md`, except those of other groups. */
 import type { AreaGroup } from './group.ts';
 
 export const disruptionGroup: AreaGroup = {

@@ -76,7 +76,7 @@ test('mutates only files that exist, and each of them once', () => {
 
 /** A bare file name belongs to the folder of the path before it. */
 function readDisruptiveSources(): readonly string[] {
-  const text = readFileSync(new URL('../../ARCHITECTURE.md', import.meta.url), 'utf8');
+  const text = readFileSync(new URL('../../mutation/README.md', import.meta.url), 'utf8');
   const [, section = ''] = /## What can stop a guest or reboot a node\n([^#]*)/.exec(text) ?? [];
   let folder = '';
   return [...section.matchAll(/`([\w/-]+(?:\.ts|\/))`/g)].map(([, path = '']) => {
@@ -86,7 +86,7 @@ function readDisruptiveSources(): readonly string[] {
   });
 }
 
-test('mutates the files that ARCHITECTURE.md lists as able to stop a guest or reboot a node', () => {
+test('mutates the files that mutation/README.md lists as able to stop a guest or reboot a node', () => {
   const listed = readDisruptiveSources();
   const areas = listAreas();
   const notMutated = listed.filter((path) => !areas.some(({ source }) => source.startsWith(path)));

@@ -1,4 +1,4 @@
-/** Sorts what an exploration has found by the table in CONTRIBUTING.md. How often a site would meet each is for a person to judge. */
+/** Sorts what an exploration has found by the table in `test/README.md`. How often a site would meet each is for a person to judge. */
 
 export interface ExplorationFinding {
   /** The saved scenario. */

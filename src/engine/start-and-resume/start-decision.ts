@@ -1,4 +1,14 @@
-/** Decides what a start of the service does. `start-or-resume.ts` reads the facts, and carries the decision out. */
+/**
+ * Decides what a start of the service does. `start-or-resume.ts` reads the facts, and carries the decision out.
+ *
+ *     a hold, or a run that awaits a person       held, needs-operator
+ *     a cancellation                              cancel
+ *     a rollback that takes over from a run       replace; after a crash, hand-over or complete-handover
+ *     a stale resume marker                       clean-up
+ *     a paused run ahead, or an outdated request  refuse, not-drained
+ *     a run to continue                           resume
+ *     none of these                               begin, begin-rollback, begin-guest-rollback
+ */
 import { findSchedule } from '../../config/schedules.ts';
 import type { Config } from '../../config/schema.ts';
 import { admitRun } from '../../gates/admission/admission.ts';

@@ -1,4 +1,17 @@
-/** Reads the state of a machine's turn from the journal. ARCHITECTURE.md lists what a run does in each phase. */
+/**
+ * Reads the state of a machine's turn from the journal. A node gets a new baseline only while its upgrade is untouched.
+ * The phase says how a run continues the turn:
+ *
+ *     unplanned, planned   checks the cluster, and plans the drain and the upgrade
+ *     preparing            drains the node; after a pause, plans again
+ *     upgrading            restores the drain, and completes the upgrade
+ *     finishing            reboots if that is due, verifies, and returns the guests
+ *     drain-given-up       undoes the drain, and plans again
+ *     reboot-given-up      undoes the reboot's preparation, and plans the rest
+ *     stopped              undoes the drain, and ends the turn
+ *     undoing              rolls a guest back
+ *     ended                does nothing
+ */
 import { buildNodeStepId, hasStepRole, type NodeHealthBaseline } from '../../model/plan/step.ts';
 import { findNodeLimit, type NodeLimit } from '../../model/run/node-limit.ts';
 import type { PlannedStepGroup, RunState, StepState } from '../journal/run-state.ts';

@@ -1,4 +1,4 @@
-/** Carries out guest actions, and decides nothing. ARCHITECTURE.md lists the few other files that can stop or start a guest. */
+/** Carries out guest actions, and decides nothing. `mutation/README.md` lists the other files that can stop or start a guest. */
 import { runCommandOrThrow } from '../../../clients/core/command.ts';
 import { stopUnit } from '../../../clients/linux/systemd/systemd.ts';
 import {

@@ -1,4 +1,7 @@
-/** Chooses the way out of a node's failed turn. It is the first of the five that is safe. */
+/**
+ * Chooses the way out of a node's failed turn. It is the first of these that is safe: limit this turn, stop the work on all nodes,
+ * abandon this node, postpone the run, or pause it.
+ */
 import type { UpgradeProgress } from '../../../../engine/turns/turn-state.ts';
 import type { NodeLimit } from '../../../../model/run/node-limit.ts';
 import { getPauseCodeProperties, type PauseCode } from '../../../../model/run/pause.ts';
