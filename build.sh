@@ -168,7 +168,7 @@ publish_release() {
     gh release create "$1" "$deb" "$deb.sha256" --verify-tag --title "proxroll $version" --notes-file -
 }
 
-check_types() { node_modules/.bin/tsc --noEmit && node_modules/.bin/tsc -p src/web/browser; }
+check_types() { npm run --silent types; }
 
 check_style() {
   local status=0

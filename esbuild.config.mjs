@@ -151,6 +151,9 @@ await rm('dist/schemas', { recursive: true, force: true });
 await mkdir('dist/schemas');
 for (const [name, text] of renderSchemaFiles()) await writeFile(`dist/schemas/${name}`, text);
 
+const { renderManual } = await importGenerator('docgen/manual/manual.ts');
+await writeFile('dist/manual.html', renderManual('.'));
+
 const folders = Object.keys(metafile.inputs).map((input) => /^node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(input)?.[0]);
 const libraries = await Promise.all(
   [...new Set(folders)]

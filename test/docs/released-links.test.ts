@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { readRepositoryFile } from '../../docgen/existing-files.ts';
+import { renderManual } from '../../docgen/manual/manual.ts';
 
 /** Releases 0.1.0 to 0.6.0 name these pages in their messages, man pages and example configurations, all without an anchor. */
 const releasedPages: readonly string[] = `
@@ -11,18 +13,19 @@ const releasedPages: readonly string[] = `
   .trim()
   .split(/\s+/);
 
-/** Their notifications and alert rules link to these anchors of `/pve-docs/proxroll.html`. */
+/** The notifications and alert rules of releases up to 0.9.0 link to these anchors of `/pve-docs/proxroll.html`. */
 const releasedAnchors: readonly string[] = `
   0 1 2 3 4 5 6 alerts approval apt-holds archive-space asked backup-server backups balancer.failed boot-facts boot-loader boot-space
-  canaries canary.failed canary.not-tried ceph ceph.restart certificate.failed check.blocked clean-up.failed clocks cluster.unready
-  config-names corosync-config dpkg drain.deadline drain.no-target drain.refused end-of-support failed-kernel failed-units fetch.failed
-  first-node.done foreign.unparsable guard.failed guest-locks guest-moves guest-policy guest-state guest.lost guest.unresponsive ha hold
-  hook.failed host.silent kernel-pin kernel-series lead-node leftovers lock lock.lost maintenance.deadline memory new-kernel next-boot
-  node-health node.drained node.kernel-error online packages plan.moved protect.failed proxlb proxpatch pve8to9 quorum reboot-due
-  reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe refresh.failed rejoin.deadline rejoin.kernel-error release-boot
-  release-ceph release-interfaces release-packages release-sources release-space release-sysctl release-unfinished release-version
-  replaced-programs repositories return.deadline return.failed rollback rollback.failed root-space run.deadline service.killed services
-  ssh storage-redundancy storage-servers storages subscription tasks trial.failed unattended-upgrades undrain.not-ready upgrade.deadline
+  canaries canary.failed canary.not-tried ceph ceph.restart certificate.failed check.blocked clean-up.failed clocks cluster.held
+  cluster.unready config-names corosync-config dpkg drain.deadline drain.no-target drain.refused end-of-support exposure failed-kernel
+  failed-units fetch.failed first-node.done foreign.unparsable guard.failed guest-locks guest-moves guest-policy guest-state guest.lost
+  guest.unresponsive ha hold hook.failed host.silent kernel-pin kernel-series lead-node leftovers lock lock.lost maintenance.deadline
+  memory new-kernel next-boot node-health node.drained node.kernel-error online packages plan.moved protect.failed proxlb proxpatch
+  pve8to9 quorum reboot-due reboot.deadline reboot.old-kernel reboot.refused reboot.unsafe refresh.failed rejoin.deadline
+  rejoin.kernel-error release-applications release-boot release-ceph release-host release-interfaces release-packages release-sources
+  release-space release-sysctl release-unfinished release-version replaced-programs repositories restart-risk return.deadline
+  return.failed rollback rollback.failed root-space run.deadline schedule service.killed services skipped-work ssh storage-redundancy
+  storage-servers storages subscription tasks trial.failed unattended-upgrades undo.failed undrain.not-ready upgrade.deadline
   upgrade.failed upgrade.incomplete versions window window.closed zfs`
   .trim()
   .split(/\s+/);
@@ -51,9 +54,9 @@ test('every page that a release has named is installed, as a link if it has move
 });
 
 test('every anchor that a release has linked to exists', () => {
-  const html = readRepositoryFile('share/problems.html');
+  const html = renderManual(fileURLToPath(new URL('../..', import.meta.url)));
   assert.deepEqual(
-    releasedAnchors.filter((anchor) => !html.includes(`<section id="${anchor}">`)),
+    releasedAnchors.filter((anchor) => !html.includes(` id="${anchor}">`)),
     [],
   );
 });

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { renderManual } from '../../docgen/manual/manual.ts';
 import { fileURLToPath } from 'node:url';
 import { serveMetrics, writeMetricsTextfile } from '../../src/adapters/network/metrics-export.ts';
 import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
@@ -244,11 +245,11 @@ test('raises an alert for a single temporary change of any kind', { skip: missin
 
 test('every alert links to an existing runbook section', () => {
   const rules = readFileSync(shipped('prometheus/proxroll.rules.yml'), 'utf8');
-  const page = readFileSync(shipped('problems.html'), 'utf8');
-  assert.match(readFileSync(shipped('../debian/rules'), 'utf8'), /share\/problems\.html \S+\/usr\/share\/pve-docs\/proxroll\.html$/m);
-  const runbooks = [...rules.matchAll(/runbook_url: .*\/pve-docs\/proxroll\.html(?:#([\w.-]+))?\{\{ end \}\}'$/gm)];
+  const page = renderManual(shipped('..'));
+  assert.match(readFileSync(shipped('../debian/rules'), 'utf8'), /dist\/manual\.html \S+\/usr\/share\/pve-docs\/proxroll\.html$/m);
+  const runbooks = [...rules.matchAll(/runbook_url: .*\/pve-docs\/proxroll\.html(?:#([\w./-]+))?\{\{ end \}\}'$/gm)];
   assert.equal(runbooks.length, rules.match(/- alert:/g)?.length);
-  for (const [, code] of runbooks) assert.ok(code === undefined || page.includes(`<section id="${code}">`), code);
+  for (const [, code] of runbooks) assert.ok(code === undefined || page.includes(` id="${code}">`), code);
 });
 
 /** Names of metrics in an expression of Prometheus. */

@@ -39,7 +39,7 @@ export function toSchemaFile(name: string): SupportFile {
 export const supportFiles: readonly SupportFile[] = [
   { source: 'debian/proxroll.sysusers', destination: systemUserFile },
   { source: 'debian/needrestart/proxroll.conf', destination: '/etc/needrestart/conf.d/proxroll.conf', isConfiguration: true },
-  { source: 'share/problems.html', destination: '/usr/share/pve-docs/proxroll.html' },
+  { source: 'dist/manual.html', destination: '/usr/share/pve-docs/proxroll.html' },
   ...['after-service', 'arm-wake-timer', 'report-failure'].map(sharedScript),
   ...['after-web-server', 'copy-web-certificate', 'grant-web-access'].map(sharedScript),
   ...['hooks/healthchecks', 'hooks/kubernetes-drain', 'hooks/wake-server'].map(sharedScript),

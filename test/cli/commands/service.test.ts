@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import type { CliActions } from '../../../src/cli/interfaces.ts';
 import type { RunState } from '../../../src/engine/journal/run-state.ts';
@@ -9,7 +10,14 @@ import type { ServiceInstaller } from '../../../src/ports/service-installer.ts';
 import { runFakeCli } from '../fake-environment.ts';
 import { createTemporaryNode, listFilesBelow } from '../temporary-node.ts';
 
-const project = fileURLToPath(new URL('../../..', import.meta.url));
+/** Stands for the npm package, because a checkout has the manual only after a build. */
+const project = `${mkdtempSync(join(tmpdir(), 'proxroll-package-'))}/`;
+after(() => rmSync(project, { recursive: true }));
+for (const name of ['debian', 'etc', 'share', 'systemd'])
+  symlinkSync(fileURLToPath(new URL(`../../../${name}`, import.meta.url)), join(project, name));
+mkdirSync(join(project, 'dist'));
+writeFileSync(join(project, 'dist/manual.html'), '<!doctype html>');
+
 const units = 'usr/lib/systemd/system';
 
 const runCommand = (line: string, installer: ServiceInstaller, actions: Partial<CliActions> = {}) =>
