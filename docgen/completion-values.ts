@@ -17,8 +17,9 @@ const listsByParameter: Readonly<Record<string, string>> = {
   '--stage': 'stages',
   'approve digest': 'plans',
   'devices name': 'controllers',
+  'dismiss machine': 'nodes vmids names machines',
   'explain code': 'codes',
-  'guests vmid': 'vmids',
+  'guests machine': 'vmids names',
   'history diff other': 'runs',
   'history run': 'runs vmids names',
   'hold node': 'nodes vmids names',
@@ -28,8 +29,8 @@ const listsByParameter: Readonly<Record<string, string>> = {
   'rollback machine': 'nodes vmids names',
   'trust machine': 'machines',
   'unhold node': 'nodes vmids names',
-  'updates name': 'nodes vmids names machines',
-  'why-not name': 'nodes vmids names',
+  'updates machine': 'nodes vmids names machines',
+  'why-not machine': 'nodes vmids names',
 };
 
 /** These placeholders mean the same in every command. */
@@ -37,7 +38,7 @@ const listsByPlaceholder: Readonly<Record<string, string>> = {
   file: 'files',
   node: 'nodes',
   run: 'runs',
-  target: 'nodes vmids names groups machines qualified',
+  machine: 'nodes vmids names groups machines qualified',
 };
 
 export function quoteForShell(text: string): string {

@@ -120,7 +120,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.node }} of {{ $labels.cluster }} should have rebooted {{ $value | humanizeDuration }} ago'
-          description: 'Until then the old versions keep running. On the node where proxroll runs: proxroll why-not {{ $labels.node }}'
+          description: 'Until then the old versions keep running. On the node where proxroll runs: proxroll updates {{ $labels.node }}'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#reboot-due{{ end }}'
 
       - alert: ProxrollRebootUnplanned
@@ -138,7 +138,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Security updates for {{ $labels.node }} of {{ $labels.cluster }} have been waiting for {{ $value | humanizeDuration }}'
-          description: 'On the node where proxroll runs: proxroll why-not {{ $labels.node }}'
+          description: 'On the node where proxroll runs: proxroll updates {{ $labels.node }}'
           runbook_url: '{{ with printf "proxroll_info{cluster=%q,web!=\"\"}" $labels.cluster | query }}{{ . | first | label "web" }}/pve-docs/proxroll.html#3{{ end }}'
 
       - alert: ProxrollFiguresOld

@@ -57,6 +57,8 @@ import type { NextAttempt } from '../engine/schedules/next-attempt.ts';
 import type { GuestRollbackRequest } from '../model/run/guest-rollback.ts';
 import type { PlannedGuestRollback } from '../engine/start-and-resume/begin-guest-rollback.ts';
 import type { NodeProbe } from '../engine/paused-runs/returned-node.ts';
+import type { MachineList } from '../engine/targets/machine-names.ts';
+import type { PatchingExplanation } from './actions/explain-patching.ts';
 
 /** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalCliOptions extends Omit<RunRequest, 'nodes' | 'plan' | 'ignoreWindows' | 'rollback' | 'guestRollback'> {
@@ -257,7 +259,12 @@ export interface CliActions {
   /** Plans a rollback without changing anything, or returns the finding that refuses it. */
   planRollback(request: RollbackRequest): Promise<PlanResult | Finding>;
   planGuestRollback(request: GuestRollbackRequest): Promise<PlannedGuestRollback | Finding>;
-  isNodeName(name: string): Promise<boolean>;
+  /** Reads the cluster, for the names of its nodes, guests and other machines. */
+  listMachines(): Promise<MachineList>;
+  /** Reads only the cluster's members. The list is empty if they are unknown. */
+  listNodeNames(): Promise<readonly string[]>;
+  /** Inspects the machines that a name means. The result is unknown if the cluster cannot be read. */
+  explainPatching(word: string): Promise<QueryResult<PatchingExplanation>>;
   /**
    * Checks whether `proxroll.service` is active. The run's journal cannot answer this, because it still says "running" after the process
    * has died.
@@ -398,9 +405,9 @@ export interface CliActions {
   releaseOrphanedDrain(drain: OrphanedDrain, command: 'undrain' | 'cancel', acceptedIds: readonly string[]): Promise<OrphanedDrainRemains>;
   /** Sends a reminder if a node is drained and none was sent today, and waits for its delivery. */
   remindOfDrainedNode(): Promise<void>;
-  /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
+  /** Inspects guests through a read-only shell. An empty list of names means all guests. */
   guests(
-    vmids: readonly number[],
+    names: readonly string[],
     options: { readonly withConfigLines: boolean },
   ): Promise<{ readonly guests: readonly GuestListRow[]; readonly configLines: readonly string[] }>;
   /** Reads the cluster and its guests for a suggestion, without changing anything. */

@@ -40,6 +40,8 @@ export interface InventoryRefreshOptions {
   readonly keptLists?: readonly string[];
   /** If it is given, the other machines keep their stored rows. */
   readonly only?: readonly string[];
+  /** If true, a machine outside `only` is not inspected even if it has no stored row. */
+  readonly skipsOthers?: true;
 }
 
 export interface CollectedInventory {
@@ -56,7 +58,7 @@ const maxRunsSinceRefresh = 3;
 export async function collectInventory(
   runtime: Runtime,
   cluster: ClusterState,
-  { fetchLists, keptLists = [], only }: InventoryRefreshOptions,
+  { fetchLists, keptLists = [], only, skipsOthers }: InventoryRefreshOptions,
 ): Promise<CollectedInventory> {
   const { store, clock } = runtime.ports;
   const previous = valueOrDefault(await readInventory(store), undefined);
@@ -79,7 +81,7 @@ export async function collectInventory(
     const stored = previousRows.get(getInventoryRowId(target.row));
     const previousRow = findContinuedRow(target.row, stored);
     const { kind, title } = target.row;
-    if (stored !== undefined && only?.includes(title) === false) return { row: stored };
+    if ((stored ?? skipsOthers) !== undefined && only?.includes(title) === false) return { row: stored ?? target.row };
     const dates = kind === 'node' ? history.nodes[title] : findMachineRecord(context.history.records, title)?.patchDates;
     const listed = addRunRecords(target.row, previousRow, dates?.patchedAtMs, listRefreshes);
     // The administrator may be upgrading a drained node, so nothing must take apt's locks there.

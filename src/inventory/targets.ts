@@ -17,7 +17,7 @@ import { skipGuestsWithoutBackup } from '../stages/os-patching/backup/required-b
 import { getMachineConnectionTarget, guestToMachine, type MachineToPatch } from '../stages/os-patching/machine/machine.ts';
 import { findNodeSkipReason } from '../stages/pve/plan/skipped-nodes.ts';
 import { findPinnedGuestsSkipReason } from '../stages/pve/plan/pinned-guests.ts';
-import { cmd, rich } from '../model/text/rich-text.ts';
+import { explainUnselectedGuest } from '../config/guest-selection-text.ts';
 import { formatSkipReason } from '../model/plan/skip-causes.ts';
 import { isNodeExcluded } from '../config/node-settings.ts';
 import { resolveGuestSetting } from '../model/guest-selectors/selected-setting.ts';
@@ -68,7 +68,10 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
     if (machine !== undefined) return toTarget(row, machine);
     const reason = skipped.get(title);
     if (reason === undefined)
-      return listWithoutContact({ ...row, enrolled: false, exclusion: explainUnselected(guest, config) }, notEnrolledReason);
+      return listWithoutContact(
+        { ...row, enrolled: false, exclusion: classifyExclusion(guest, config) },
+        explainUnselectedGuest(config, guest),
+      );
     if (decideGuestSelection(config, guest).kind === 'forbidden' && findMachineConfigByVmid(config, vmid) === undefined)
       return listWithoutContact({ ...row, enrolled: false, exclusion: 'excluded' }, reason);
     // A guest that a run skips only for now, for example for lack of a backup, is still inspected.
@@ -101,7 +104,7 @@ export function listInventoryTargets(cluster: ClusterState, config: Config): rea
   ];
 }
 
-function explainUnselected(guest: GuestFacts, config: Config): NonNullable<InventoryRow['exclusion']> {
+function classifyExclusion(guest: GuestFacts, config: Config): NonNullable<InventoryRow['exclusion']> {
   if (resolveGuestSetting(config.guests.patch, guest, () => true).kind !== 'unset') return 'excluded';
   return (guest.config.known && guest.config.value.isWindows === true) || isOciContainer({ guest }) ? 'unsupported' : 'not-enrolled';
 }
@@ -112,11 +115,6 @@ function describeNodeHold(node: string, { nodes, takenAtMs }: ClusterState): Pic
   const hold = file === 'none' ? undefined : summarizeActiveHold([file], takenAtMs);
   return hold === undefined ? {} : { hold: { ...hold, node } };
 }
-
-const notEnrolledReason: SkipReason = {
-  why: 'it is not enrolled for patching',
-  remedy: rich`to see what to add to the configuration, run: ${cmd`proxroll guests`}`,
-};
 
 function buildMachineRow(name: string): InventoryRow {
   return { kind: 'machine', name, title: name, enrolled: true, cveFixes: [] };

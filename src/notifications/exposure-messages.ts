@@ -136,7 +136,7 @@ function describeUnpatchedGuests(
       details: [describe(titles.length === 1 ? 'it' : 'them'), ...(cause === 'unscheduled' ? [] : ['No reminder follows.'])],
       advice: [
         cause === 'not-enrolled'
-          ? { text: 'To see what to add to the configuration, run', command: 'proxroll guests' }
+          ? { text: `For the line that enrols ${group.length === 1 ? 'it' : 'one'}, run`, command: `proxroll updates ${group[0].vmid}` }
           : { text: 'For the details, run', command: `proxroll updates${group.length === 1 ? ` ${group[0].vmid}` : ''}` },
       ],
     };

@@ -39,15 +39,14 @@ for (const release of readdirSync(folder)) {
   test(`keeps every command, flag and config key of ${release}`, () => {
     assert.ok(before.commands.length > 100 && before.configKeys.length > 50);
     // The name of an argument is only a placeholder in the help.
-    const offered = before.commands.map((line) =>
-      line.replace('why-not [on]', 'why-not [name]').replace('rollback <node>', 'rollback <machine>'),
-    );
+    const omitNames = (line: string): string => line.replaceAll(/([<[])[a-z]+/g, '$1name');
+    const [offered, commands] = [before.commands.map(omitNames), now.commands.map(omitNames)];
     // An argument that has become optional can still be given.
-    const given = now.commands.map((command) => command.replaceAll(/\[(\S+?)\]/g, '<$1>'));
+    const given = commands.map((command) => command.replaceAll(/\[(\S+?)\]/g, '<$1>'));
     assert.deepEqual(
       findMissing(
         offered.map((line) => translateOldCommand(line.split(' ')).join(' ')),
-        [...now.commands, ...given],
+        [...commands, ...given],
       ),
       [],
     );

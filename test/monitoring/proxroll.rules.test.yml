@@ -312,7 +312,7 @@ tests:
             exp_annotations:
               summary: pve2 of homelab should have rebooted 8d 0h 0m 0s ago
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#reboot-due
-              description: 'Until then the old versions keep running. On the node where proxroll runs: proxroll why-not pve2'
+              description: 'Until then the old versions keep running. On the node where proxroll runs: proxroll updates pve2'
       - alertname: ProxrollSecurityPending
         eval_time: 8d
         exp_alerts:
@@ -320,7 +320,7 @@ tests:
             exp_annotations:
               summary: Security updates for pve3 of homelab have been waiting for 8d 0h 0m 0s
               runbook_url: https://192.0.2.11:8006/pve-docs/proxroll.html#3
-              description: 'On the node where proxroll runs: proxroll why-not pve3'
+              description: 'On the node where proxroll runs: proxroll updates pve3'
   - name: a node that got worse must be named until it has recovered
     interval: 5m
     input_series:

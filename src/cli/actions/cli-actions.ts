@@ -101,6 +101,10 @@ import { applyRunSpec } from '../../engine/run-spec/set-up-run.ts';
 import { specifyRequestedRun, type RunSpec } from '../../model/run/run-spec.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { previewGuestRollback } from '../../engine/start-and-resume/begin-guest-rollback.ts';
+import { listDiscoveredMachines } from '../../engine/targets/machine-names.ts';
+import { tryRead } from '../../stages/pve/discovery/try-read.ts';
+import { listNamedVmids } from '../options/machine-argument.ts';
+import { explainPatching } from './explain-patching.ts';
 
 export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDependencies): CliActions {
   const { globals, getStopSignal, caller, setServiceStatus, listener, redact, warn } = dependencies;
@@ -198,7 +202,13 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       if (!('check' in planned)) await savePlanByDigest(store, planned.plan);
       return planned;
     },
-    isNodeName: async (name) => (await runtime.stages.nodes.discover(toReadOnlyRuntime(runtime))).nodes.some((node) => node.name === name),
+    listMachines: async () => listDiscoveredMachines(runtime.config, await runtime.stages.nodes.discover(toReadOnlyRuntime(runtime))),
+    listNodeNames: async () => {
+      const members = valueOrDefault(await tryQuery(localShell, clusterMembersQuery), undefined);
+      if (members === undefined) return [];
+      return members.kind === 'cluster' ? members.nodes.map(({ name }) => name) : [members.ownNode];
+    },
+    explainPatching: (word) => tryRead(() => explainPatching(word, toReadOnlyRuntime(runtime))),
     fetchChangelogs: (plan) => fetchPlanChangelogs(localShell, plan, clock),
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
     readSavedPlan: (digest) => findPlanByDigest(store, digest),
@@ -336,9 +346,10 @@ export function createCliActions(fullRuntime: Runtime, dependencies: CliActionDe
       }
       return (await sendControlRequest(store, request, caller, invocation)) ? 'delivered' : 'cancelled';
     },
-    guests: async (vmids, { withConfigLines }) => {
+    guests: async (names, { withConfigLines }) => {
       const readOnly = toReadOnlyRuntime(runtime);
       const cluster = await discoverCluster(readOnly);
+      const vmids = listNamedVmids(names, listDiscoveredMachines(runtime.config, cluster));
       const guests = await listGuestUpdateStatuses(readOnly, cluster, vmids);
       return { guests, configLines: withConfigLines ? await suggestGuestLines(guests, cluster, readOnly) : [] };
     },

@@ -4,9 +4,10 @@ import { readDismissalRecords, readDismissals } from '../../engine/inventory/dis
 import { readFormerMachines } from '../../engine/inventory/former-machines.ts';
 import { readInventory } from '../../engine/inventory/inventory-file.ts';
 import { readMachineRecords, readSiteProblems, updateMachineRecords } from '../../engine/records/record-store.ts';
-import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
+import { listDiscoveredMachines, listMeanings, nameStoredMachine } from '../../engine/targets/machine-names.ts';
 import { updateDismissals } from '../../inventory/update-dismissals.ts';
-import { formatGuestTitle } from '../../model/guests/guest.ts';
+import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 import { dismissMachine, listShownProblems } from '../../model/inventory/dismissals.ts';
 import { isSameMachine } from '../../model/inventory/exposure-verdict.ts';
 import type { InventoryRow } from '../../model/inventory/inventory.ts';
@@ -18,7 +19,7 @@ import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import type { DismissalResult } from '../../report/status/dismissal-text.ts';
 import type { CliActions } from '../interfaces.ts';
-import { findNamedGuest } from './hold-target.ts';
+import { requireMachine } from '../options/machine-argument.ts';
 
 type Target = Pick<Dismissal, 'machine' | 'vmid' | 'fingerprint'> & { readonly isNode?: boolean };
 
@@ -100,12 +101,9 @@ async function findTargets(names: readonly string[], runtime: Runtime): Promise<
   ];
   const targets: Target[] = [];
   for (const name of names) {
-    const row = rows.find((one) => one.kind !== 'guest' && [one.name, `${one.kind}:${one.name}`].includes(name));
-    const title = row?.title ?? name;
-    const isNamed = ({ machine, vmid }: Target): boolean => (/^\d+$/.test(name) ? vmid === Number(name) : machine === title);
-    let target = known.find(isNamed);
+    let target = findStoredTarget(name, known, runtime.config);
     if (target === undefined) {
-      const found = await findInCluster(name, (await readFormerMachines(store)).filter(isNamed).at(-1), runtime);
+      const found = await findInCluster(name, runtime);
       target = known.find((one) => isSameMachine(one, found)) ?? found;
     }
     if (!targets.includes(target)) targets.push(target);
@@ -113,12 +111,23 @@ async function findTargets(names: readonly string[], runtime: Runtime): Promise<
   return targets;
 }
 
-/** @param former - The machine that had this name, which counts unless another one has it now. */
-async function findInCluster(name: string, former: Target | undefined, runtime: Runtime): Promise<Target> {
-  const { config } = runtime;
-  const cluster = await discoverCluster(runtime);
-  if (cluster.nodes.some((node) => node.name === name)) return { machine: name };
-  if (former !== undefined && listVmidsOfName(name, { config, nodes: [], guests: cluster.guests, stages: [] }).length === 0) return former;
-  const guest = findNamedGuest(name, cluster, config);
-  return { machine: formatGuestTitle(guest), vmid: guest.vmid };
+/** A guest's name alone is left to the cluster, because another guest may have it by now. */
+function findStoredTarget(name: string, targets: readonly Target[], config: Runtime['config']): Target | undefined {
+  const named = targets.map((target) => ({
+    ...nameStoredMachine(target.machine, config),
+    ...omitUndefined({ vmid: target.vmid }),
+    target,
+  }));
+  const isCertain = (parseVmidReference(name) ?? parseGuestTitle(name)) !== undefined;
+  return listMeanings(name, named).find(({ kind }) => isCertain || kind !== 'guest')?.target;
+}
+
+/** The machine that last had this name counts unless another one has it now. */
+async function findInCluster(name: string, runtime: Runtime): Promise<Target> {
+  const { config, ports } = runtime;
+  const list = listDiscoveredMachines(config, await discoverCluster(runtime));
+  const former = findStoredTarget(name, [...(await readFormerMachines(ports.store))].reverse(), config);
+  if (former !== undefined && listMeanings(name, list.machines).length === 0) return former;
+  const { title, vmid } = requireMachine(name, list, 'unknown-node');
+  return { machine: title, ...omitUndefined({ vmid }) };
 }

@@ -1,19 +1,17 @@
-/** Finds the machine that `hold` and `unhold` mean by a name. A node wins over a guest of the same name, which still has its VMID. */
+/** Finds the machine that `hold` and `unhold` mean by a name. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { readClusterMembers } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { getGuestCommandTarget } from '../../engine/context/guest-host.ts';
 import type { Runtime } from '../../engine/context/runtime.ts';
-import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
+import { listDiscoveredMachines, listMeanings, nameNode, type NamedMachine } from '../../engine/targets/machine-names.ts';
 import { listInventoryTargets } from '../../inventory/targets.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
-import { Exit } from '../errors/exit-codes.ts';
+import { requireMachine } from '../options/machine-argument.ts';
 import { runQuery } from '../../clients/core/query.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { nodeHoldPath } from '../../model/holds-and-freezes/holds-and-freezes.ts';
@@ -30,35 +28,29 @@ export interface HoldMachine extends HostShell {
 export async function findHoldMachine(name: string, localShell: HostShell, runtime: Runtime): Promise<HoldMachine> {
   const members = await readClusterMembers(localShell);
   const nodes = members.kind === 'lone' ? [{ name: members.ownNode, address: undefined }] : members.nodes;
-  const node = nodes.find((candidate) => candidate.name === name);
-  if (node === undefined) return findGuest(name, runtime);
-  const host = { name, own: name === members.ownNode, ...omitUndefined({ address: node.address }) };
-  return { shell: runtime.ports.shell, host, paths: runtime.config.hold_paths };
-}
-
-/** @throws CommandRefusedError unless the name means one guest. */
-export function findNamedGuest(name: string, cluster: ClusterState, config: Runtime['config']): GuestFacts {
-  const { guests } = cluster;
-  const nodes = cluster.nodes.map((node) => node.name);
-  const vmids = listVmidsOfName(name, { config, nodes, guests, stages: [] });
-  if (vmids.length > 1)
-    throw new CommandRefusedError(`several guests are named ${name}`, '', `give one of these VMIDs: ${vmids.join(', ')}`);
-  const guest = valueOrDefault(guests, []).find(({ vmid }) => vmid === vmids[0]);
+  const toHoldMachine = ({ name: node }: NamedMachine): HoldMachine => {
+    const address = nodes.find((one) => one.name === node)?.address;
+    const host = { name: node, own: node === members.ownNode, ...omitUndefined({ address }) };
+    return { shell: runtime.ports.shell, host, paths: runtime.config.hold_paths };
+  };
+  // A node can be held while the rest of the cluster cannot be read.
+  if (nodes.some((one) => one.name === name)) return toHoldMachine(nameNode(name));
+  const cluster = await discoverCluster(runtime);
+  const list = listDiscoveredMachines(runtime.config, cluster);
+  const holdable = { ...list, machines: list.machines.filter(({ kind }) => kind !== 'machine') };
+  const named = requireMachine(name, listMeanings(name, holdable.machines).length > 0 ? holdable : list, 'unknown-node');
+  if (named.kind === 'node') return toHoldMachine(named);
+  const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === named.vmid);
   if (guest === undefined)
     throw new CommandRefusedError(
-      `there is no node ${toSingleLine(name, 100)}, and ${guests.known ? 'no such guest' : 'the guests cannot be listed'}`,
-      guests.known ? `nodes of this cluster: ${nodes.join(', ')}` : guests.why,
-      rich`use a node's short name, or look the guest up: ${cmd`proxroll guests`}`,
-      Exit.usage,
-      'unknown-node',
+      `nothing was changed: ${named.title} is outside the cluster`,
+      '',
+      `its hold is the file ${nodeHoldPath}: create or delete that on the machine itself`,
     );
-  return guest;
+  return enterGuest(guest, cluster, runtime);
 }
 
-async function findGuest(name: string, runtime: Runtime): Promise<HoldMachine> {
-  const { config, ports } = runtime;
-  const cluster = await discoverCluster(runtime);
-  const guest = findNamedGuest(name, cluster, config);
+async function enterGuest(guest: GuestFacts, cluster: ClusterState, { config, ports }: Runtime): Promise<HoldMachine> {
   if (valueOrDefault(guest.status, undefined)?.kind === 'stopped')
     throw new CommandRefusedError(
       `nothing was changed: ${formatGuestTitle(guest)} is not running`,

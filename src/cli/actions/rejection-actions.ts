@@ -12,9 +12,10 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
 import type { CliActions } from '../interfaces.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
-import { listVmidsOfName } from '../../engine/targets/resolve-targets.ts';
+import { listDiscoveredMachines } from '../../engine/targets/machine-names.ts';
+import { parseVmidReference } from '../../model/guest-selectors/selector.ts';
 import { valueOrDefault } from '../../model/query-result.ts';
-import { findNamedGuest } from './hold-target.ts';
+import { requireMachine } from '../options/machine-argument.ts';
 
 export function createRejectionActions(
   runtime: Runtime,
@@ -31,12 +32,11 @@ export function createRejectionActions(
     },
     resolveRejectedMachine: async (name) => {
       // The rejections of a machine that is gone can still be listed and lifted.
-      const stored = valueOrDefault(await readRejections(shell), []);
-      if (/^\d+$/.test(name) || stored.some(({ machine }) => machine === name)) return name;
-      const [cluster, { config }] = [await discoverCluster(runtime), runtime];
-      const nodes = cluster.nodes.map((node) => node.name);
-      const isGuest = !nodes.includes(name) && listVmidsOfName(name, { config, nodes, guests: cluster.guests, stages: [] }).length > 0;
-      return isGuest ? `${findNamedGuest(name, cluster, config).vmid}` : name;
+      const vmid = parseVmidReference(name);
+      if (vmid !== undefined) return `${vmid}`;
+      if (valueOrDefault(await readRejections(shell), []).some(({ machine }) => machine === name)) return name;
+      const machine = requireMachine(name, listDiscoveredMachines(runtime.config, await discoverCluster(runtime)));
+      return `${machine.vmid ?? machine.name}`;
     },
     surveyVersions: async ({ package: name, version, machine }) => {
       const all = listInventoryTargets(await discoverCluster(runtime), runtime.config).filter(({ row }) => row.enrolled);

@@ -19,7 +19,7 @@ export function addDismissCommand(program: Command, session: CliSession): void {
   program
     .command('dismiss')
     .description("stop a machine's reminders until their cause changes")
-    .argument('<name...>', 'a node, a guest (name or VMID) or another machine')
+    .argument('<machine...>', 'a node, a guest (name or VMID) or another machine')
     .option('--reason <text>', 'the reason, which is shown together with your user name')
     .option('--until <time>', "when the reminders begin again: 2026-12-01, 'tomorrow 06:00', saturday, 30d")
     .addOption(new Option('--undo', 'send the reminders again').conflicts(['reason', 'until']))

@@ -21,6 +21,7 @@ import { findReasonNotInService, findReasonNotStillDrained } from '../../gates/d
 import { buildRunStatusJson } from '../../report/status/status.ts';
 import type { CliActions } from '../interfaces.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { spellNodeName } from '../options/machine-argument.ts';
 
 interface UndrainOptions {
   readonly accept?: readonly string[];
@@ -40,11 +41,11 @@ export function addDrainCommands(program: Command, session: CliSession): void {
     .option('--dry-run', 'show the plan without changing anything')
     .option('-y, --yes', 'do not ask for confirmation')
     .option('--json', 'print the outcome as JSON')
-    .action((node: string, options: DrainOptions) => drain(session, node, options));
+    .action(async (node: string, options: DrainOptions) => drain(session, await spellNodeName(session, node), options));
   addAcceptOption(program.command('undrain <node>').description('verify a drained node, and bring its guests back'))
     .option('--if-needed', 'succeed without a change if the node is not drained')
     .option('--json', 'print the outcome as JSON')
-    .action((node: string, options: UndrainOptions) => undrain(session, node, options));
+    .action(async (node: string, options: UndrainOptions) => undrain(session, await spellNodeName(session, node), options));
 }
 
 async function drain(session: CliSession, node: string, { accept, reason, ifNeeded, dryRun, yes, json }: DrainOptions): Promise<void> {

@@ -36,6 +36,8 @@ import { listRecordedUpdates } from '../../report/history/machine-updates.ts';
 import { buildPeriodReport, type PeriodReport, type RunUpdates } from '../../report/history/period-report.ts';
 import { formatPeriodReport } from '../../report/history/period-text.ts';
 import { periodReportOutput } from '../json/period-report.ts';
+import { listMeanings, nameNode, nameStoredMachine, type NamedMachine } from '../../engine/targets/machine-names.ts';
+import { requireMachine } from '../options/machine-argument.ts';
 
 interface HistoryOptions {
   readonly since?: number;
@@ -45,11 +47,13 @@ interface HistoryOptions {
   readonly json?: true;
 }
 
+type RecordedMachine = NamedMachine & { readonly guest?: GuestFingerprint };
+
 export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
     .command('history')
     .description("list or compare past runs, or a guest's updates")
-    .argument('[run]', 'a run (its id, the start or end of its id, or "latest"), or a guest (its VMID or name)')
+    .argument('[run]', 'a run (its id, the start or end of its id, or "latest"), or a machine: a node or a guest')
     .option('--since <date>', 'report on each machine and list the runs from this date on: 2026-10-01, 2026-10-01T06:00', parseSinceOption)
     .option('--until <date>', 'end the period with this date', parseUntilOption)
     .option('--all', 'also list the scheduled runs that changed nothing, as --json always does')
@@ -59,8 +63,10 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     .action(async (run: string | undefined, options: HistoryOptions) => {
       if (run === undefined) return showPeriod(session, options);
       assertNoPeriod(options);
-      const guest = run === 'latest' || isRunId(run) ? undefined : await findRecordedGuest(session, run);
-      await (guest === undefined ? showRun(session, run, options.json === true) : showGuest(session, guest, options.json === true));
+      const json = options.json === true;
+      const machine = run === 'latest' || isRunId(run) ? undefined : await findRecordedMachine(session, run);
+      if (machine === undefined) return showRun(session, run, json);
+      await (machine.guest === undefined ? showNode(session, machine.name, json) : showGuest(session, machine.guest, json));
     });
   history
     .command('show')
@@ -88,19 +94,11 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     .argument('<node>', "the node's short name")
     .option('--json', 'print the result as JSON')
     .action(async (node: string, _options: { json?: true }, command: Command) => {
-      const found = await (
-        await session.connectForRecords()
-      ).mapRuns((run) => {
-        const states = run.kind === 'read' ? [run.state] : [];
-        const isKnown = states.some(({ steps }) => [...steps.values()].some(({ step }) => step.node === node));
-        return { works: getNodePatchHistory(states, node), isKnown };
-      });
-      const entriesForNode = found.flatMap((run) => run.works).reverse();
-      const known = found.some(({ isKnown }) => isKnown);
-      if (hasJsonOption(command)) return session.printJson(nodeHistoryOutput, entriesForNode);
-      const guest = known ? undefined : await findRecordedGuest(session, node);
-      if (guest !== undefined) return showGuest(session, guest, false);
-      session.print(formatNodePatchHistory(node, entriesForNode, known, session.textOptions()));
+      const json = hasJsonOption(command);
+      const machine = await findRecordedMachine(session, node);
+      // Scripts expect the format of a node's history here.
+      if (machine?.guest !== undefined && !json) return showGuest(session, machine.guest, false);
+      await showNode(session, machine?.kind === 'node' ? machine.name : node, json);
     });
   history
     .command('verify')
@@ -185,18 +183,39 @@ async function listRuns(session: CliSession, { since = -Infinity, until = Infini
 }
 
 /** The records know every guest that a run or a refresh has seen, so this works while the cluster is down. */
-async function findRecordedGuest(session: CliSession, word: string): Promise<GuestFingerprint | undefined> {
-  const guests = (await (await session.connectForRecords()).readMachineRecords()).flatMap(({ guest, isGone }) =>
-    isGone === true ? [] : (guest ?? []),
+async function listRecordedMachines(session: CliSession): Promise<readonly RecordedMachine[]> {
+  const [config, actions] = [await session.readConfigFile(), await session.connectForRecords()];
+  const guests = (await actions.readMachineRecords()).flatMap(({ guest, isGone }) =>
+    isGone === true || guest === undefined
+      ? []
+      : { ...nameStoredMachine(formatGuestTitle({ ...guest, name: guest.name ?? '' }), config), guest },
   );
-  const named = guests.filter(({ vmid, name }) => (/^\d+$/.test(word) ? String(vmid) : name?.toLowerCase()) === word.toLowerCase());
-  if (named.length > 1)
-    throw new CommandRefusedError(
-      `several guests are named ${word}`,
-      '',
-      `give one of these VMIDs: ${named.map(({ vmid }) => vmid).join(', ')}`,
-    );
-  return named[0];
+  return [...(await actions.listNodeNames()).map(nameNode), ...guests];
+}
+
+/** Returns `undefined` for an unknown word, which may still be a part of a run's id, or a node that has left the cluster. */
+async function findRecordedMachine(session: CliSession, word: string): Promise<RecordedMachine | undefined> {
+  const machines = await listRecordedMachines(session);
+  return listMeanings(word, machines).length === 0 ? undefined : requireMachine(word, { machines });
+}
+
+async function showNode(session: CliSession, node: string, json: boolean): Promise<void> {
+  const actions = await session.connectForRecords();
+  const found = await actions.mapRuns((run) => {
+    const states = run.kind === 'read' ? [run.state] : [];
+    const isKnown = states.some(({ steps }) => [...steps.values()].some(({ step }) => step.node === node));
+    return { works: getNodePatchHistory(states, node), isKnown };
+  });
+  const entries = found.flatMap((run) => run.works).reverse();
+  if (json) return session.printJson(nodeHistoryOutput, entries);
+  session.print(
+    formatNodePatchHistory(
+      node,
+      entries,
+      found.some(({ isKnown }) => isKnown),
+      session.textOptions(),
+    ),
+  );
 }
 
 async function showGuest(session: CliSession, guest: GuestFingerprint, json: boolean): Promise<void> {

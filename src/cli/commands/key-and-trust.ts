@@ -8,6 +8,8 @@ import { CommandRefusedError } from '../errors/errors.ts';
 import type { CliSession } from '../session.ts';
 import { sshKeyOutput, trustedHostOutput } from '../json/setup.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { listMeanings, type NamedMachine } from '../../engine/targets/machine-names.ts';
+import { requireMachine } from '../options/machine-argument.ts';
 
 interface TrustOptions {
   readonly fingerprint?: string;
@@ -37,9 +39,25 @@ export function addSshKeyAndTrustCliCommands(program: Command, session: CliSessi
     .action(async (name: string, options: TrustOptions) => {
       const config = await session.config();
       const keys = await session.environment.machineKeys();
-      const scan = async () => (await findControllerTarget(name, config, keys)) ?? getMachineTarget(name, config, keys);
+      const id = findEntryKey(name, config) ?? name;
+      const scan = async () => (await findControllerTarget(id, config, keys)) ?? getMachineTarget(id, config, keys);
       await trust(session, await session.progress.during(`Contacting ${name}`, scan), options);
     });
+}
+
+/** Returns the key of the one entry that a name means. The configuration alone decides, so that this works while the cluster is down. */
+function findEntryKey(word: string, config: Config): string | undefined {
+  const guests = listSshMachines(config).filter(({ id }) => !Object.hasOwn(config.machines, id));
+  const entries: readonly (NamedMachine & { readonly id: string })[] = [
+    ...guests.map(({ id, name }) => ({ kind: 'guest' as const, title: `guest ${id} (${name})`, name, vmid: Number(id), id })),
+    ...Object.entries(config.machines).map(([key, entry]) => {
+      const names = { title: key, name: key, key, id: key };
+      return entry.kind === 'unifi' || entry.vmid === undefined
+        ? { ...names, kind: 'machine' as const }
+        : { ...names, kind: 'guest' as const, vmid: entry.vmid, name: entry.name ?? key };
+    }),
+  ];
+  return listMeanings(word, entries).length === 0 ? undefined : requireMachine(word, { machines: entries }).id;
 }
 
 interface PresentedKey {
@@ -146,8 +164,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineTrust
   ];
   const { host: address = name, ...portOption } = parseHostAndPort(name) ?? {};
   const exactMatches = all.filter(
-    (candidate) =>
-      [candidate.name, candidate.id].includes(name) || formatKnownHostsName(candidate) === formatKnownHostsName({ address, ...portOption }),
+    (candidate) => candidate.id === name || formatKnownHostsName(candidate) === formatKnownHostsName({ address, ...portOption }),
   );
   const found = exactMatches.length > 0 ? exactMatches : all.filter((candidate) => candidate.address === name);
   const [machine] = found;

@@ -40,7 +40,7 @@ export function addRejectCommand(program: Command, session: CliSession): void {
     .argument('[package]', 'a package, or a source package for everything that is built from it')
     .argument('[version]', "a version, or a pattern such as '10.1.*'")
     .option('--reason <text>', 'why the version is rejected; plans and reports show it')
-    .option('--machine <name>', 'only for this guest, node or other machine')
+    .option('--machine <machine>', 'only for this guest, node or other machine')
     .option('--unlisted', 'reject a version that no package list has yet')
     .option('--lift', 'lift the rejections of this package, of this version, or of this machine')
     .option('--json', 'print the result as JSON')

@@ -4,7 +4,7 @@ import { findDrainedNode } from '../../engine/journal/drained-node.ts';
 import { isRunOver } from '../../engine/journal/run-state.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { computePlanDigest } from '../../model/plan/plan-digest.ts';
-import { formatRollbackCommand } from '../../model/run/rollback.ts';
+import { formatRollbackCommand, type RollbackRequest } from '../../model/run/rollback.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { CommandRefusedError } from '../errors/errors.ts';
 import { Exit } from '../errors/exit-codes.ts';
@@ -19,6 +19,7 @@ import { cmd, rich } from '../../model/text/rich-text.ts';
 import { type GuestRollbackOptions, parseGuestRollbackRequest, rollBackGuest } from './rollback-guest.ts';
 import { copyNamePattern } from '../../model/records/rollback-snapshots.ts';
 import { formatGuestRollbackCommand } from '../../model/run/guest-rollback.ts';
+import { resolveMachineName } from '../../engine/targets/machine-names.ts';
 
 interface RollbackOptions extends GuestRollbackOptions {
   readonly package?: string;
@@ -38,7 +39,7 @@ export function addRollbackCommand(program: Command, session: CliSession): void 
     .action((node: string, options: RollbackOptions) => rollBack(session, node, options));
 }
 
-async function rollBack(session: CliSession, node: string, options: RollbackOptions): Promise<void> {
+async function rollBack(session: CliSession, word: string, options: RollbackOptions): Promise<void> {
   const { package: name, snapshot, save, accept, reason, dryRun, yes, json } = options;
   if (snapshot !== undefined && !copyNamePattern.test(snapshot))
     throw new CommandRefusedError(
@@ -52,9 +53,9 @@ async function rollBack(session: CliSession, node: string, options: RollbackOpti
       '',
       'give one name, without a version or pattern',
     );
-  const request = { node, ...omitUndefined({ package: name }) };
+  const toRequest = (node: string): RollbackRequest => ({ node, ...omitUndefined({ package: name }) });
   const hasGuestOptions = snapshot !== undefined || save === false;
-  const confirmedCommand = cmd`${hasGuestOptions ? formatGuestRollbackCommand(parseGuestRollbackRequest(node, options)) : formatRollbackCommand(request)} --yes`;
+  const confirmedCommand = cmd`${hasGuestOptions ? formatGuestRollbackCommand(parseGuestRollbackRequest(word, options)) : formatRollbackCommand(toRequest(word))} --yes`;
   if (!yes && !dryRun && (json || !session.environment.interactive))
     throw new CommandRefusedError(
       `not started: ${json ? '--json cannot ask for confirmation' : 'confirmation requires an interactive terminal'}`,
@@ -63,8 +64,11 @@ async function rollBack(session: CliSession, node: string, options: RollbackOpti
     );
   session.setRunScope(omitUndefined({ accept }));
   const actions = await session.connect();
-  // A node goes before a guest of the same name, which its VMID still selects.
-  const isNode = !/^\d+$/.test(node) && (await actions.isNodeName(node));
+  // The plan of a guest's rollback reports a name that cannot be used.
+  const named = /^\d+$/.test(word) ? undefined : resolveMachineName(word, await actions.listMachines());
+  const isNode = named !== undefined && 'kind' in named && named.kind === 'node';
+  const node = isNode ? named.name : word;
+  const request = toRequest(node);
   if (isNode && hasGuestOptions)
     throw new CommandRefusedError(
       `${node} is a node, and has no snapshots`,

@@ -1,8 +1,8 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseCveId } from '../../model/cves/cve-id.ts';
 import type { Inventory } from '../../model/inventory/inventory.ts';
-import { matchesMachineName, searchInventoryForCve } from '../../model/inventory/search.ts';
-import { assessInventory, isProblemOfRow } from '../../model/inventory/status.ts';
+import { searchInventoryForCve } from '../../model/inventory/search.ts';
+import { assessInventory, isProblemOfRow, type AssessedRow } from '../../model/inventory/status.ts';
 import { formatCveSearch } from '../../report/updates/cve-search.ts';
 import { formatMachineUpdates } from '../../report/updates/details.ts';
 import { buildInventoryJson, buildUnknownInventoryJson } from '../../report/updates/json.ts';
@@ -16,6 +16,11 @@ import { formatProblemList } from '../../report/status/problem-list.ts';
 import { hasAcceptableProblem } from '../../model/records/machine-record.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
 import { readTimerOutlook } from '../service/timer-outlook.ts';
+import { explainUnknownName, listMeanings, nameStoredMachine } from '../../engine/targets/machine-names.ts';
+import { applyOutlook, type PatchOutlook } from '../../model/inventory/patch-outlook.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { CliActions } from '../interfaces.ts';
+import { createNameError } from '../options/machine-argument.ts';
 
 interface UpdatesOptions {
   readonly cve?: string;
@@ -29,7 +34,7 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
   program
     .command('updates')
     .description('show the pending updates of every node, guest and machine, worst first')
-    .argument('[name]', 'list the open problems and packages of this node, guest (name or VMID) or machine')
+    .argument('[machine]', 'say why this node, guest or other machine is or is not patched, and list its problems and packages')
     .option('--cve <id>', 'show on which machines the fix for this CVE is pending, installed or running', parseCveOption)
     .option('--refresh', 'refresh the package lists and inspect the machines first')
     .addOption(
@@ -52,28 +57,26 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
         if (limitation !== undefined) session.printNotice(`proxroll: ${limitation}`);
         await actions.flushListeners();
       }
-      const stored = await actions.readInventory();
       const nowMs = session.environment.clock.now();
       const options = session.textOptions();
-      const rows = stored.known ? stored.value.rows.filter((row) => name === undefined || matchesMachineName(row, name)) : [];
-      const problems = (await actions.readOpenProblems()).filter(
-        (problem) => name === undefined || matchesProblemName(problem, name) || rows.some((row) => isProblemOfRow(problem, row)),
-      );
-      if (!json && cve === undefined && problems.length > 0) {
+      const all = { inventory: await actions.readInventory(), problems: await actions.readOpenProblems(), outlooks: [] };
+      const isText = !json && cve === undefined;
+      const { inventory: stored, problems, outlooks } = name === undefined ? all : await selectMachine(name, all, isText, session, actions);
+      if (isText && problems.length > 0) {
         session.print(
           name === undefined
             ? `${formatProblemList(problems, nowMs, options).join('\n\n')}\n\n`
             : formatOpenProblems(problems, nowMs, options),
         );
         // A certificate or a network device has no row.
-        if (stored.known && rows.length === 0) return;
+        if (name !== undefined && stored.known && stored.value.rows.length === 0) return;
       }
       if (!stored.known)
         return json
           ? session.printJson(inventoryOutput, buildUnknownInventoryJson(stored.why))
           : session.print(formatInventorySummary(stored, nowMs, options));
 
-      const inventory = name === undefined ? stored.value : selectMachines(stored.value, name);
+      const inventory = stored.value;
       const assessment = assessInventory(inventory, nowMs, problems);
       if (cve !== undefined) {
         const search = searchInventoryForCve(assessment.rows, cve);
@@ -82,16 +85,20 @@ export function addUpdatesCommand(program: Command, session: CliSession): void {
       const timer = await readTimerOutlook(actions, nowMs);
       if (json) return session.printJson(inventoryOutput, buildInventoryJson(inventory, assessment, timer, nowMs, name !== undefined));
       if (name === undefined) return session.print(formatInventoryOverview(inventory, assessment, timer, nowMs, options));
-      session.print(assessment.rows.map((row) => formatMachineUpdates(row, nowMs, options)).join('\n'));
+      const findOutlook = ({ row }: AssessedRow) => outlooks.find((outlook) => outlook.row.title === row.title);
+      session.print(
+        assessment.rows.map((row) => formatMachineUpdates(row, nowMs, options, { outlook: findOutlook(row), timer })).join('\n'),
+      );
     });
 }
 
 async function acceptMachine(name: string | undefined, session: CliSession): Promise<void> {
   const actions = await session.connect();
   const candidates = (await actions.readMachineRecords()).filter(hasAcceptableProblem);
-  const [record, ...others] = candidates.filter(
-    ({ title, guest }) => name !== undefined && [title, guest?.name, guest?.vmid.toString()].includes(name),
-  );
+  const config = await session.readConfigFile();
+  const named = candidates.map(({ title }) => nameStoredMachine(title, config));
+  const [record, ...others] =
+    name === undefined ? [] : listMeanings(name, named).flatMap(({ title }) => candidates.find((one) => one.title === title) ?? []);
   if (record === undefined || others.length > 0)
     throw new CommandRefusedError(
       '--accept needs the name or VMID of one machine that needs repair or may be broken',
@@ -106,18 +113,56 @@ async function acceptMachine(name: string | undefined, session: CliSession): Pro
   session.print('To delete it yourself, see: proxroll changes');
 }
 
-function matchesProblemName({ machine, vmid }: MachineProblem, name: string): boolean {
-  return machine === name || vmid?.toString() === name || machine.endsWith(` (${name})`) || machine.endsWith(` ${name}`);
+interface Selection {
+  readonly inventory: QueryResult<Inventory>;
+  readonly problems: readonly MachineProblem[];
+  readonly outlooks: readonly PatchOutlook[];
 }
 
-/** Keeps the rows with this name. There may be several, because the names of guests need not be unique. */
-function selectMachines(inventory: Inventory, name: string): Inventory {
-  const rows = inventory.rows.filter((row) => matchesMachineName(row, name));
-  if (rows.length > 0) return { ...inventory, rows };
+/**
+ * Keeps the rows and problems with this name. There may be several, because the names of guests need not be unique. While the cluster
+ * cannot be read, the stored files answer alone.
+ *
+ * @param explains - Without it, the cluster is only asked about a machine that the stored files do not know.
+ */
+async function selectMachine(
+  word: string,
+  all: Selection,
+  explains: boolean,
+  session: CliSession,
+  actions: CliActions,
+): Promise<Selection> {
+  const config = await session.readConfigFile();
+  const stored = valueOrDefault(all.inventory, undefined);
+  const storedRows = stored?.rows ?? [];
+  const machines = [...storedRows.map(({ title }) => title), ...all.problems.map(({ machine }) => machine)].map((title) =>
+    nameStoredMachine(title, config),
+  );
+  const titles = listMeanings(word, machines).map(({ title }) => title);
+  const present = explains || titles.length === 0 ? await actions.explainPatching(word) : undefined;
+  if (present?.known === false)
+    session.printNotice(`The cluster cannot be read, so this is from the last check for updates: ${present.why}`);
+  const { list = { machines }, outlooks = [] } = present?.known === true ? present.value : {};
+  const rows =
+    outlooks.length > 0 ? outlooks.map((one) => applyOutlook(one, storedRows)) : storedRows.filter(({ title }) => titles.includes(title));
+  // A certificate or a network device has a title such as `certificate web`.
+  const isMeant = ({ machine }: MachineProblem): boolean =>
+    titles.includes(machine) || machine.endsWith(` ${word}`) || machine.endsWith(` (${word})`);
+  const problems = all.problems.filter((problem) => isMeant(problem) || rows.some((row) => isProblemOfRow(problem, row)));
+  if (rows.length > 0) {
+    const { refreshedAtMs, history } = stored ?? { refreshedAtMs: session.environment.clock.now(), history: [] };
+    return { inventory: knownValue({ ...stored, refreshedAtMs, history, rows }), problems, outlooks };
+  }
+  if (problems.length > 0 && explains)
+    return { inventory: stored === undefined ? all.inventory : knownValue({ ...stored, rows }), problems, outlooks };
+  // Without an inventory, the command says how to make one.
+  if (stored === undefined && (present?.known !== true || !explains)) return { ...all, problems };
+  const [unlisted] = listMeanings(word, list.machines);
+  if (unlisted === undefined) throw createNameError(explainUnknownName(word, list));
   throw new CommandRefusedError(
-    `the last check for updates found no node, guest or machine named ${name}`,
-    '',
-    rich`list them with: ${cmd`proxroll updates`}; if the machine is new, add --refresh`,
+    `proxroll does not list the updates of ${unlisted.title}`,
+    unlisted.isTemplate === true ? 'it is a template, and only running guests are patched' : '',
+    rich`to list the machines: ${cmd`proxroll updates`}`,
   );
 }
 

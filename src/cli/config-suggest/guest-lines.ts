@@ -1,4 +1,4 @@
-/** Writes the entries under `guests.patch` that `proxroll config suggest` and `proxroll guests` print. */
+/** Writes the entries under `guests.patch` for `setup`, `config suggest`, `updates NAME` and `guests`. */
 import { resolveGuestPatchSettings } from '../../config/guest-patching.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { formatGuestSelector, hasTag, parseGuestSelector } from '../../model/guest-selectors/selector.ts';
@@ -70,7 +70,7 @@ export function suggestAllGuests(profiles: readonly GuestProfile[], written: Sit
     ...excluded.map((one) =>
       addNote(`${chooseKey(one.guest, site)}: false`, `${formatGuestTitle(one.guest)}: ${findExclusion(one, site) ?? ''}`),
     ),
-    ...commentOn('Left out; "proxroll guests" says why', isFirst ? leftOut : []),
+    ...commentOn('Left out; "proxroll updates NAME" says why', isFirst ? leftOut : []),
   ];
   // A guest that is patched today must not come back either, once its entry is deleted.
   const recorded = earlier.kind === 'recorded' ? single : [...single, ...selected, ...declined];

@@ -116,7 +116,7 @@ function suggestParagraphs(
   const notes = [...unread];
   if (declined.length > 0)
     notes.push(
-      `Not added, because you may have deleted their lines: ${formatShortList(declined.map(formatGuestTitle))}. "proxroll guests" prints lines for them.`,
+      `Not added, because you may have deleted their lines: ${formatShortList(declined.map(formatGuestTitle))}. "proxroll updates NAME" prints the line for one.`,
     );
   if (servers.length > 0 && config.schedules['nightly']?.stages?.includes('machines') === false)
     notes.push('To patch the backup server at night too, add "machines" to schedules.nightly.stages.');

@@ -19,7 +19,7 @@ export const stageOptionValues = stageNames;
 export function addNodeAndStageOptions(command: Command): Command {
   const stages = `limit the run to this stage: ${stageOptionValues.slice(0, -1).join(', ')} or ${stageOptionValues.at(-1)}; can be repeated`;
   return command
-    .option('--node <name>', 'limit the run to this node; can be repeated', collectRepeatedOption)
+    .option('--node <node>', 'limit the run to this node; can be repeated', collectRepeatedOption)
     .option('--stage <name>', stages, collectStage);
 }
 
@@ -29,7 +29,7 @@ export function addScheduleOption(command: Command, description = 'use the targe
 
 export function addTargetsArgument(command: Command): Command {
   return command.argument(
-    '[target...]',
+    '[machine...]',
     'limit the run to a node, a guest (110, pihole, tag:web, pool:prod, type:ct, type:vm) or a name under machines; can be repeated',
   );
 }

@@ -16,6 +16,7 @@ const activityByAction = {
   fetchChangelogs: 'Reading the changelogs',
   refreshInventory: 'Inspecting the machines',
   surveyVersions: 'Looking for that package on the machines',
+  explainPatching: 'Inspecting the machine',
   guests: 'Inspecting the guests',
   surveySite: 'Inspecting Proxmox VE and its guests',
   suggestConfig: inspecting,

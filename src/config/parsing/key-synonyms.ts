@@ -91,7 +91,7 @@ export const adviceForGuessedKeys: readonly (readonly [guesses: string, advice: 
   ['patch_tag patch_tags', 'write `guests: { patch: { tag:web: true } }`'],
   [
     'patch patch_all patch_guests',
-    'to patch every guest, write `guests: { patch: all }`; for individual guests, proxroll guests prints the lines',
+    'to patch every guest, write `guests: { patch: all }`; for one guest, proxroll updates NAME prints the line',
   ],
   ['snapshot snapshots checks', 'this is set below a selector: `guests: { patch: { type:ct: { snapshot: true } } }`'],
   ['update', 'did you mean upgrade? The update command of an application belongs in its entry under guests.patch or machines'],

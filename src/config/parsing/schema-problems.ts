@@ -125,7 +125,7 @@ function formatVmidListHint(path: readonly string[], value: unknown): string | u
   if (placeholder === undefined || vmids.length === 0 || !vmids.every(isVmid)) return undefined;
   const lines = `write { ${vmids.map((vmid) => `${vmid}: ${placeholder}`).join(', ')} }`;
   return placeholder === 'NAME'
-    ? `needs the name of each guest: ${lines}, as \`proxroll guests\` prints it`
+    ? `needs the name of each guest: ${lines}, as \`proxroll updates VMID\` prints it`
     : `needs a value for each guest: ${lines}`;
 }
 

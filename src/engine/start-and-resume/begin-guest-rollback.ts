@@ -11,8 +11,8 @@ import { applyRunSpec } from '../run-spec/set-up-run.ts';
 import { buildFullPlan } from '../planning/build-plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
-import { cmd, rich } from '../../model/text/rich-text.ts';
-import { listVmidsOfName } from '../targets/resolve-targets.ts';
+import { cmd } from '../../model/text/rich-text.ts';
+import { listDiscoveredMachines, resolveMachineName } from '../targets/machine-names.ts';
 
 export interface PlannedGuestRollback extends Omit<PlannedRollback, 'rollback'> {
   readonly rollback: GuestRollback;
@@ -46,18 +46,11 @@ async function resolveRequest(
 ): Promise<GuestRollback | Finding> {
   const shown = toSingleLine(word, 100);
   if (!cluster.guests.known) return createRollbackFinding(shown, 'the guests cannot be listed', cluster.guests.why, cmd`proxroll check`);
-  const nodes = cluster.nodes.map(({ name }) => name);
-  const vmids = listVmidsOfName(word, { config: runtime.config, nodes, guests: cluster.guests, stages: [] });
-  const guest = cluster.guests.value.find(({ vmid }) => vmid === vmids[0]);
+  const named = resolveMachineName(word, listDiscoveredMachines(runtime.config, cluster));
+  if ('headline' in named) return createRollbackFinding(shown, named.headline, named.evidence, named.advice);
+  const guest = cluster.guests.value.find(({ vmid }) => vmid === named.vmid);
   if (guest === undefined)
-    return createRollbackFinding(
-      shown,
-      `there is no node ${shown}, and no such guest`,
-      '',
-      rich`give one of: ${nodes.join(', ')}; to list the guests: ${cmd`proxroll guests`}`,
-    );
-  if (vmids.length > 1)
-    return createRollbackFinding(shown, `several guests are named ${shown}`, '', `give one of these VMIDs: ${vmids.join(', ')}`);
+    return createRollbackFinding(shown, `${named.title} is not a guest, and has no snapshots`, '', 'give the name or VMID of a guest');
   const resolve = runtime.stages.later.find((stage) => stage.resolveRollback !== undefined)?.resolveRollback;
   assert(resolve !== undefined, 'no stage can roll a guest back');
   return resolve(runtime, cluster, guest, options);

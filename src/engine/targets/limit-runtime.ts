@@ -12,6 +12,7 @@ import { getAppliedScheduleName } from '../../config/schedules.ts';
 import { amendRunSpec, type RunConfig } from '../../config/run-config.ts';
 import { getRunSpec } from '../../model/run/run-spec.ts';
 import { cmd, rich, type RichText } from '../../model/text/rich-text.ts';
+import { parseGuestTitle } from '../../model/guests/guest-title.ts';
 
 /**
  * Resolves the targets of a new plan or run, and returns a runtime that is limited to them.
@@ -87,5 +88,6 @@ function formatScheduleTargetsAdvice(config: RunConfig, schedule: string): RichT
 }
 
 function describeUnpatchedGuest(subject: string): SkippedMachine {
-  return { subject, why: 'it matches a target, but guests.patch does not select it', remedy: 'add it to guests.patch', isExpected: true };
+  const remedy = rich`for the reason, and the line that enrols it: ${cmd`proxroll updates ${parseGuestTitle(subject)?.vmid ?? ''}`}`;
+  return { subject, why: 'it matches a target, but guests.patch does not select it', remedy, isExpected: true };
 }

@@ -4,7 +4,7 @@
  * The answer is stored in the plan and in `run.began`, and a resumed run never resolves it again. A timer's run that needs an approval
  * takes its targets from the approved plan.
  */
-import { type PatchCandidate, decideGuestSelection, findGuestConfigByVmid } from '../../config/guest-patching.ts';
+import { type PatchCandidate, decideGuestSelection } from '../../config/guest-patching.ts';
 import { findMachineConfigByVmid, isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
 import type { Config } from '../../config/schema.ts';
@@ -18,13 +18,19 @@ import {
 } from '../../model/guest-selectors/selector.ts';
 import type { RunTargets, TargetMachine, UnusableTarget } from '../../model/plan/targets.ts';
 import type { QueryResult } from '../../model/query-result.ts';
-import type { Finding } from '../../model/run/finding.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
-import { formatList } from '../../model/text/format.ts';
 import { formatTruncatedList } from '../../model/text/truncated-list.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { namesDeletedGuest, type NamedGuest } from '../../model/records/named-guests.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { explainUnselectedGuest } from '../../config/guest-selection-text.ts';
+import {
+  explainAmbiguousName,
+  explainUnknownName,
+  explainUnlistedGuests,
+  listClusterMachines,
+  listMeanings,
+  type NameProblem,
+} from './machine-names.ts';
 
 type TargetGuest = PatchCandidate & { readonly node?: string };
 
@@ -40,16 +46,8 @@ export interface TargetCandidates {
   readonly stages: readonly string[];
 }
 
-export type TargetProblem = Pick<Finding, 'headline' | 'evidence' | 'advice'>;
+export type TargetProblem = NameProblem;
 
-/** One possible meaning of a name. `target` is a spelling that has only this meaning. */
-type Meaning = { readonly title: string; readonly target: string } & (
-  | { readonly kind: 'node'; readonly node: string }
-  | { readonly kind: 'guest'; readonly guest: PatchCandidate }
-  | { readonly kind: 'machine'; readonly machine: TargetMachine }
-);
-
-const targetForms = 'a node, a VMID, the name of a guest, tag:NAME, pool:NAME, type:ct, type:vm, or a name under machines';
 const noTargets: RunTargets = { requested: [], nodes: [], machines: [], unpatchedGuests: [] };
 
 /** Returns what all targets mean together, or the problem with the first one that cannot be used. */
@@ -105,82 +103,44 @@ function sortWithoutDuplicates(names: readonly string[]): readonly string[] {
 function resolveTarget(word: string, candidates: TargetCandidates): RunTargets | TargetProblem {
   const selector = parseGuestSelector(word);
   if (selector?.kind === 'tag' || selector?.kind === 'pool' || selector?.kind === 'type') return resolveGroup(selector, candidates);
-  const meanings = listMeanings(word, selector, candidates);
+  const list = listClusterMachines(candidates.config, candidates.nodes, candidates.guests);
+  const meanings = listMeanings(word, list.machines);
   const [meaning] = meanings;
-  if (meaning === undefined) return explainUnknownTarget(word, selector, candidates);
-  if (meanings.length > 1)
-    return {
-      headline: `the target ${word} is ambiguous`,
-      evidence: `it can mean ${formatList(meanings.map(({ title }) => title))}`,
-      advice: `use one of these targets instead: ${meanings.map(({ target }) => target).join(', ')}`,
-    };
+  if (meaning === undefined)
+    return selector?.kind === 'all' ? ambiguousAll : explainUnknownName(word, list, suggestTarget(word, candidates));
+  // A run may reboot a node, so here a node does not go before a guest of its name.
+  if (meanings.length > 1) return explainAmbiguousName(word, meanings);
   const requested = [word];
-  if (meaning.kind === 'node') return { ...noTargets, requested, nodes: [meaning.node] };
-  if (meaning.kind === 'machine') return { ...noTargets, requested, machines: [meaning.machine] };
-  const machine = toTargetMachine(meaning.guest, candidates);
-  return machine === undefined ? explainUnpatchedGuest(meaning.guest, candidates) : { ...noTargets, requested, machines: [machine] };
-}
-
-/** Lists the guests that a VMID or a name can mean, whether or not they are patched. A group means none. */
-export function listVmidsOfName(word: string, candidates: TargetCandidates): readonly number[] {
-  const selector = parseGuestSelector(word);
-  if (selector?.kind === 'tag' || selector?.kind === 'pool' || selector?.kind === 'type') return [];
-  return listMeanings(word, selector, candidates).flatMap((meaning) => (meaning.kind === 'guest' ? meaning.guest.vmid : []));
-}
-
-function listMeanings(word: string, selector: GuestSelector | undefined, candidates: TargetCandidates): readonly Meaning[] {
-  const isNamed = (prefix: string, name: string) => word === name || word === `${prefix}:${name}`;
-  const nodes = candidates.nodes.filter((node) => isNamed('node', node));
-  const matching = selector === undefined || selector.kind === 'all' ? [] : listMatchingGuests(selector, candidates);
-  const guests = new Set(matching.filter(({ template }) => template !== true));
-  const machines: Meaning[] = [];
-  for (const [name, entry] of Object.entries(candidates.config.machines)) {
-    if (!isNamed('machine', name)) continue;
-    const guest = entry.kind === 'unifi' ? undefined : listGuests(candidates).find(({ vmid }) => vmid === entry.vmid);
-    const machine = { stage: entry.kind === 'unifi' ? 'unifi' : 'machines', name };
-    if (guest === undefined) machines.push({ kind: 'machine', machine, title: `machines.${name}`, target: `machine:${name}` });
-    else guests.add(guest);
-  }
-  const toMeaning = (guest: PatchCandidate): Meaning => ({ kind: 'guest', guest, title: formatGuestTitle(guest), target: `${guest.vmid}` });
-  const meanings = [
-    ...nodes.map((node): Meaning => ({ kind: 'node', node, title: `node ${node}`, target: `node:${node}` })),
-    ...[...guests].sort((a, b) => a.vmid - b.vmid).map(toMeaning),
-    ...machines,
-  ];
-  // A template is never patched, so it does not make the name of its clone ambiguous.
-  return meanings.length > 0 ? meanings : matching.slice(0, 1).map(toMeaning);
+  const { kind, name, vmid } = meaning;
+  if (kind === 'node') return { ...noTargets, requested, nodes: [name] };
+  const guest = listGuests(candidates).find((one) => one.vmid === vmid);
+  if (guest === undefined)
+    return {
+      ...noTargets,
+      requested,
+      machines: [{ stage: candidates.config.machines[name]?.kind === 'unifi' ? 'unifi' : 'machines', name }],
+    };
+  const machine = toTargetMachine(guest, candidates);
+  return machine === undefined ? explainUnpatchedGuest(guest, candidates) : { ...noTargets, requested, machines: [machine] };
 }
 
 function resolveGroup(selector: GuestSelector, candidates: TargetCandidates): RunTargets | TargetProblem {
   const word = formatGuestSelector(selector);
   if (!candidates.guests.known) return explainUnlistedGuests(word, candidates.guests.why);
-  const guests = listMatchingGuests(selector, candidates).filter(({ template }) => template !== true);
+  const guests = listGuests(candidates).filter((guest) => guest.template !== true && matchGuestSelector(selector, guest) === 'match');
   if (guests.length === 0) return explainEmptyGroup(selector, candidates);
   const machines = guests.flatMap((guest) => toTargetMachine(guest, candidates) ?? []);
   const unpatchedGuests = sortWithoutDuplicates(guests.filter((guest) => !toTargetMachine(guest, candidates)).map(formatGuestTitle));
   if (machines.length > 0) return { ...noTargets, requested: [word], machines, unpatchedGuests };
-  const { config } = candidates;
-  const wouldHelp =
-    config.guests.patch[word] === undefined &&
-    guests.some((guest) => decideGuestSelection(withEntry(config, word, true), guest).kind === 'selected');
   return {
     headline: `the configuration selects no guest of ${word} for patching`,
     evidence: `${word} matches ${formatTruncatedList(unpatchedGuests)}`,
-    advice: wouldHelp
-      ? `to patch them in every run, add this to the configuration: guests: { patch: { ${word}: { snapshot: if-possible } } }`
-      : rich`guests.patch excludes them; for one guest's reason: ${cmd`proxroll plan ${guests[0]?.vmid ?? ''}`}`,
+    advice: rich`for one guest's reason, and the line that enrols it: ${cmd`proxroll updates ${guests[0]?.vmid ?? ''}`}`,
   };
 }
 
 function listGuests({ guests }: TargetCandidates): readonly TargetGuest[] {
   return guests.known ? guests.value : [];
-}
-
-function listMatchingGuests(selector: GuestSelector, candidates: TargetCandidates): readonly PatchCandidate[] {
-  const matching = listGuests(candidates).filter((guest) => matchGuestSelector(selector, guest) === 'match');
-  // A former name does not make the present name of another guest ambiguous.
-  const present = matching.filter(({ formerNames = [] }) => selector.kind !== 'name' || !formerNames.includes(selector.name));
-  return present.length > 0 ? present : matching;
 }
 
 /** Returns `undefined` if the configuration does not select the guest. For any other obstacle, the guest's stage gives the reason. */
@@ -196,44 +156,11 @@ function explainUnpatchedGuest(guest: PatchCandidate, { config }: TargetCandidat
   const title = formatGuestTitle(guest);
   if (guest.template === true)
     return { headline: `${title} is a template`, evidence: 'only running guests are patched', advice: seeGuests };
-  const headline = `the configuration does not select ${title} for patching`;
-  const { vmid } = guest;
-  const name = guest.name === '' ? 'NAME' : guest.name;
-  const selection = decideGuestSelection(withEntry(config, `${vmid}`, name), guest);
-  if (selection.kind === 'forbidden')
-    return {
-      headline,
-      evidence: `guests.patch says never for ${selection.selector}`,
-      advice: 'change that entry, or change the guest so that it no longer matches',
-    };
-  if (config.guests.patch[vmid] === undefined)
-    return {
-      headline,
-      evidence: '',
-      advice: rich`for the line that has it patched, with a snapshot or backup: ${cmd`proxroll guests ${vmid}`}`,
-    };
-  const expected = findGuestConfigByVmid(config, vmid)?.name;
-  return {
-    headline,
-    evidence: `guests.patch.${vmid} ${expected === undefined ? 'excludes it' : `expects the name ${expected}`}`,
-    advice: `to patch it in every run, change that entry to ${vmid}: ${name}`,
-  };
+  const { why, remedy } = explainUnselectedGuest(config, guest);
+  return { headline: `the configuration does not select ${title} for patching`, evidence: why, advice: remedy };
 }
 
-/** Lets the advice be tried first, because another entry may overrule the line that it adds. */
-function withEntry({ guests }: Pick<Config, 'guests'>, key: string, entry: string | true): Pick<Config, 'guests'> {
-  return { guests: { ...guests, patch: { ...guests.patch, [key]: entry } } };
-}
-
-const seeGuests = rich`to list the guests: ${cmd`proxroll guests`}`;
-
-function explainUnlistedGuests(word: string, why: string): TargetProblem {
-  return {
-    headline: `cannot tell what the target ${word} means, because the guests cannot be listed`,
-    evidence: why,
-    advice: rich`fix that, then: ${cmd`proxroll check`}`,
-  };
-}
+const seeGuests = rich`to list the guests: ${cmd`proxroll updates`}`;
 
 function explainEmptyGroup(selector: GuestSelector, candidates: TargetCandidates): TargetProblem {
   const headline = `no guest matches the target ${formatGuestSelector(selector)}`;
@@ -247,26 +174,11 @@ function explainEmptyGroup(selector: GuestSelector, candidates: TargetCandidates
   };
 }
 
-function explainUnknownTarget(word: string, selector: GuestSelector | undefined, candidates: TargetCandidates): TargetProblem {
-  if (selector?.kind === 'all')
-    return {
-      headline: 'the target all is ambiguous',
-      evidence: 'it can mean everything, or all guests',
-      advice: 'for everything, give no target; for the guests alone, use --stage guests',
-    };
-  const shown = toSingleLine(word, 100);
-  if (selector !== undefined && !candidates.guests.known) return explainUnlistedGuests(shown, candidates.guests.why);
-  const guests = listGuests(candidates);
-  const silentNodes = sortWithoutDuplicates(
-    guests.flatMap(({ name, node }) => (name === '' && selector?.kind === 'name' ? (node ?? []) : [])),
-  );
-  const suggestion = suggestTarget(word, candidates);
-  return {
-    headline: `no node, guest or machine matches the target ${shown}`,
-    evidence: silentNodes.length === 0 ? '' : `the names of the guests on ${formatList(silentNodes)} are unknown at the moment`,
-    advice: suggestion === undefined ? `give ${targetForms}` : `did you mean ${suggestion}?`,
-  };
-}
+const ambiguousAll: TargetProblem = {
+  headline: 'the target all is ambiguous',
+  evidence: 'it can mean everything, or all guests',
+  advice: 'for everything, give no target; for the guests alone, use --stage guests',
+};
 
 function suggestTarget(word: string, candidates: TargetCandidates): string | undefined {
   const guests = listGuests(candidates);
@@ -274,7 +186,5 @@ function suggestTarget(word: string, candidates: TargetCandidates): string | und
   if (guests.some(({ pool }) => pool === word)) return `pool:${word}`;
   if (candidates.stages.includes(word)) return `--stage ${word}`;
   const type = parseGuestSelector(`type:${word}`);
-  if (type !== undefined) return formatGuestSelector(type);
-  const names = [...candidates.nodes, ...guests.map(({ name }) => name), ...Object.keys(candidates.config.machines)];
-  return findClosestMatch(word, names.filter(Boolean));
+  return type && formatGuestSelector(type);
 }

@@ -1,10 +1,6 @@
-/** Finds machines and CVEs in the inventory. */
+/** Finds CVEs in the inventory. */
 import type { CveFixState, InventoryRow } from './inventory.ts';
 import type { AssessedRow } from './status.ts';
-
-export function matchesMachineName({ name, title, vmid }: InventoryRow, wanted: string): boolean {
-  return [name, title, vmid?.toString()].some((candidate) => candidate?.toLowerCase() === wanted.toLowerCase());
-}
 
 export interface CveMatch {
   readonly machine: string;

@@ -38,24 +38,32 @@ export function formatGuestUpdateTable(
   const staleLists = guests.flatMap((guest) =>
     guest.stale === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, guest.stale, width),
   );
-  const indented = configLines.map((line) => `    ${line}`);
   return [
     ...formatTable(columns, rows, width),
     ...(staleLists.length === 0 ? [] : ['', 'These machines may have more updates than are shown:', ...staleLists]),
     ...(unpatchable.length === 0 ? [] : ['', 'These cannot be patched yet:', ...unpatchable]),
-    ...formatConfigSnippet('patch', ['guests:', '  patch:'], indented, options),
+    ...formatEnrolmentLines('To patch any of the others, add the matching lines below to', configLines, options),
     '',
   ].join('\n');
 }
 
+/** @param action - The words before the name of the configuration file. */
+export function formatEnrolmentLines(action: string, lines: readonly string[], options: TextOutputOptions): readonly string[] {
+  return formatConfigSnippet(
+    action,
+    ['guests:', '  patch:'],
+    lines.map((line) => `    ${line}`),
+    options,
+  );
+}
+
 function formatConfigSnippet(
-  verb: string,
+  action: string,
   parentKeys: readonly string[],
   lines: readonly string[],
   { configFile = defaultConfigFile }: TextOutputOptions,
 ): readonly string[] {
-  if (lines.length === 0) return [];
-  return ['', `To ${verb} any of the others, add the matching lines below to ${configFile}:`, '', ...parentKeys, ...lines];
+  return lines.length === 0 ? [] : ['', `${action} ${configFile}:`, '', ...parentKeys, ...lines];
 }
 
 function formatReasonWithFix(why: string, remedy: RichText = ''): RichText {
@@ -104,7 +112,7 @@ export function formatDeviceUpdateTable(
   return [
     ...(devices.length === 0 ? [] : formatTable(columns, rows, width)),
     ...silent.flatMap(({ controller, why, remedy }) => wrapWithIndent(`${controller}: `, formatReasonWithFix(why, remedy), width)),
-    ...formatConfigSnippet('update', ['machines:'], missing, options),
+    ...formatConfigSnippet('To update any of the others, add the matching lines below to', ['machines:'], missing, options),
     '',
   ].join('\n');
 }

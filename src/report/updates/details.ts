@@ -1,7 +1,7 @@
 /** Formats one machine's packages. */
 import { formatScheduleNames } from '../../model/schedules/schedule-status.ts';
 import { formatSupportEnd } from '../../model/inventory/end-of-support.ts';
-import { isUnscheduled, updateClasses, type PendingUpdate } from '../../model/inventory/inventory.ts';
+import { isUnscheduled, updateClasses, type InventoryRow, type PendingUpdate } from '../../model/inventory/inventory.ts';
 import { findFixSourceAdvice, type AssessedRow } from '../../model/inventory/status.ts';
 import { describeWorsening, formatWorseningAdvice } from '../../model/inventory/worsening.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -19,9 +19,24 @@ import { rich, type RichText } from '../../model/text/rich-text.ts';
 import { listStatusLabels } from '../../model/inventory/machine-summary.ts';
 import { listExposures } from '../../model/inventory/exposure.ts';
 import { describeExposure } from '../../model/inventory/exposure-text.ts';
+import type { PatchOutlook } from '../../model/inventory/patch-outlook.ts';
+import type { ComingStart, TimerOutlook } from '../../model/schedules/timer-outlook.ts';
+import { formatEnrolmentLines } from '../plan/pending-updates.ts';
+
+export interface PatchingFacts {
+  readonly outlook?: PatchOutlook | undefined;
+  readonly timer?: TimerOutlook | undefined;
+}
 
 /** Formats the output of `proxroll updates NAME`. The text ends with a newline. */
-export function formatMachineUpdates(assessed: AssessedRow, nowMs: number, { width, colour }: TextOutputOptions): string {
+export function formatMachineUpdates(
+  assessed: AssessedRow,
+  nowMs: number,
+  options: TextOutputOptions,
+  patching: PatchingFacts = {},
+): string {
+  const { width, colour } = options;
+  const enrolment = patching.outlook?.enrolment;
   const { row, counts } = assessed;
   const updates = [...(row.reading?.updates ?? [])].sort((a, b) => updateClasses.indexOf(a.class) - updateClasses.indexOf(b.class));
   const formatEntries = (entries: readonly (readonly [string, string])[]) =>
@@ -29,7 +44,7 @@ export function formatMachineUpdates(assessed: AssessedRow, nowMs: number, { wid
   const inactiveFixes = row.cveFixes.filter(({ state }) => state === 'installed');
   return [
     `${createColourizer(colour)('bold', row.title)}: ${listStatusLabels(assessed).join('; ')}`,
-    ...listFacts(assessed).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
+    ...listFacts(assessed, patching).flatMap(([label, text]) => (text === '' ? [] : wrapWithIndent(`  ${label.padEnd(15)}`, text, width))),
     ...listExposures(row, nowMs).flatMap((exposure) =>
       wrapWithIndent(`  ${'exposed'.padEnd(15)}`, `since ${formatDay(exposure.sinceMs)}: ${describeExposure(exposure)}`, width),
     ),
@@ -40,19 +55,17 @@ export function formatMachineUpdates(assessed: AssessedRow, nowMs: number, { wid
       assessed.kernelPin === undefined ? 'Installed fixes that need a restart:' : 'Installed fixes that are not in use:',
       formatEntries(inactiveFixes.map((fix) => [fix.package, fix.cves.join(', ')])),
     ),
+    ...formatEnrolmentLines('To patch it, add this to', enrolment?.kind === 'possible' ? enrolment.lines : [], options),
     '',
   ].join('\n');
 }
 
-function listFacts({
-  row,
-  counts,
-  whyUnknown,
-  needsRestart,
-  isOutOfSupport,
-  kernelPin,
-  problems = [],
-}: AssessedRow): readonly (readonly [string, RichText])[] {
+function listFacts(
+  { row, counts, whyUnknown, needsRestart, isOutOfSupport, kernelPin, problems = [] }: AssessedRow,
+  { outlook, timer }: PatchingFacts,
+): readonly (readonly [string, RichText])[] {
+  const enrolment = outlook?.enrolment;
+  const obstacle = enrolment?.kind === 'impossible' ? enrolment : undefined;
   const { release, reading, skipReason, lastPatchedAtMs, drainedSinceMs } = row;
   const worsening = problems.some(({ kind }) => isWorsening(kind)) ? undefined : row.worsening;
   const supportEndsOn = release?.supportEndsOn;
@@ -78,7 +91,7 @@ function listFacts({
     ['kernel', kernelPin === undefined ? '' : rich`${describeKernelPin(kernelPin)}; next: ${formatUnpinAdvice(row.name, kernelPin)}`],
     ['health', worsening === undefined ? '' : describeWorsening(worsening)],
     ['rejected', reading?.rejectedVersions === undefined ? '' : `still in use: ${reading.rejectedVersions.join(', ')}`],
-    ['why unknown', whyUnknown ?? ''],
+    ['why unknown', row.enrolled ? (whyUnknown ?? '') : ''],
     ['on hold', reading?.heldPackages.join(', ') ?? ''],
     ['kept back', reading?.keptBack.join(', ') ?? ''],
     ['not selected', leftOut.join(', ')],
@@ -86,12 +99,35 @@ function listFacts({
     ['package lists', reading?.listsFetchedAtMs.known === true ? formatDateTime(reading.listsFetchedAtMs.value) : 'unknown'],
     ['last patched', lastPatchedAtMs === undefined ? 'no successful update on record' : formatDateTime(lastPatchedAtMs)],
     ['maintenance', drainedSinceMs === undefined ? '' : formatDrainNote(row.name, drainedSinceMs)],
+    ['selected by', outlook?.selectedBy ?? ''],
     ['next run', skipReason === undefined ? included : rich`skips it: ${skipReason.why}`],
+    ['due', timer === undefined || !row.enrolled || row.exclusion !== undefined || isUnscheduled(row) ? '' : describeNextStart(row, timer)],
+    ['obstacle', obstacle?.why ?? ''],
     ['application', row.hasUpdateCommand ? 'not inspected; every run that includes the machine runs its update command' : ''],
     ['fix', isOutOfSupport ? '' : (findFixSourceAdvice(row, whyUnknown) ?? '')],
     ['fix', worsening === undefined ? '' : formatWorseningAdvice(row.name)],
-    ['fix', skipReason === undefined || isNoteReported(problems, row.title, skipReason.why) ? '' : (skipReason.fix ?? '')],
+    ['fix', obstacle?.remedy ?? ''],
+    [
+      'fix',
+      skipReason === undefined || enrolment !== undefined || isNoteReported(problems, row.title, skipReason.why)
+        ? ''
+        : (skipReason.fix ?? ''),
+    ],
   ];
+}
+
+const startConditions: Readonly<Record<NonNullable<ComingStart['obstacle']>, string>> = {
+  approval: 'if its plan is approved by then',
+  hold: 'but it is on hold then',
+  'unfinished-run': 'if the unfinished run has ended by then',
+  configuration: 'but the configuration does not let it start',
+};
+
+function describeNextStart({ schedules }: InventoryRow, { starts }: TimerOutlook): string {
+  const start = starts.find(({ schedule }) => schedules?.includes(schedule) ?? true);
+  if (start === undefined) return starts.length === 0 ? 'only when you start a run, because the timer starts none' : '';
+  const condition = start.obstacle === undefined ? '' : `, ${startConditions[start.obstacle]}`;
+  return `${formatDateTime(start.atMs)}${schedules === undefined ? '' : ` (${start.schedule})`}${condition}`;
 }
 
 function describeWithholding({ name, to, withheld }: PendingUpdate): readonly (readonly [string, string])[] {

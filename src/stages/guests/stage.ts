@@ -37,5 +37,5 @@ export const guestPatchingStage: MachinePatchStage = {
     wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
   })),
   cleanUpAfterRun: cleanUpGuestsAfterRun,
-  configHintCommand: cmd`proxroll guests`,
+  configHintCommand: cmd`proxroll config suggest`,
 };

@@ -200,7 +200,7 @@ const configurationSentences: readonly Sentence[] = [
     (site, reading) => editSetting(site, [...getEntryPath(site, reading), reading.words[0] ?? ''], parse(reading.words[1] ?? '')),
   ],
   [
-    /if this is the right guest, change the entry to \d+: (\S+)/,
+    /if this is the right guest, change the name in that entry to (\S+)/,
     (site, reading) => editSetting(site, [...getEntryPath(site, reading), 'name'], reading.words[0]),
   ],
   [

@@ -36,7 +36,7 @@ interface Situation {
 async function call(options: string, { answer, planned = buildPlanned(), other }: Situation = {}) {
   const [requests, starts]: [unknown[], Parameters<CliActions['startService']>[0][]] = [[], []];
   const actions: Partial<CliActions> = {
-    isNodeName: () => Promise.resolve(false),
+    listMachines: () => Promise.resolve({ machines: [] }),
     isServiceActive: () => Promise.resolve(false),
     readRuns: () => {
       if (other === undefined || (other.since === 'plan' && requests.length === 0)) return Promise.resolve([]);

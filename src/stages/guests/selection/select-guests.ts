@@ -22,6 +22,7 @@ import { getNodeHoldSkipReason } from '../../os-patching/machine/node-hold.ts';
 import { guestToMachine, type MachinePatchSelection } from '../../os-patching/machine/machine.ts';
 import { namesDeletedGuest } from '../../../model/records/named-guests.ts';
 import { cmd, rich } from '../../../model/text/rich-text.ts';
+import { explainForbiddenGuest, explainRenamedGuest } from '../../../config/guest-selection-text.ts';
 
 type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
 
@@ -93,10 +94,7 @@ export function findSelectionProblem(guest: GuestFacts, config: SelectionConfig)
   const selection = decideGuestSelection(config, guest);
   if (selection.kind === 'unknown')
     return { why: `cannot tell whether guests.patch.${selection.selector} applies to the guest`, remedy: fixAndCheck };
-  if (selection.kind === 'forbidden') {
-    const remedy = selection.selector.startsWith('tag:') ? 'remove the tag from the guest' : 'change that entry to false';
-    return { why: `guests.patch.${selection.selector} is set to never`, remedy, isExpected: true };
-  }
+  if (selection.kind === 'forbidden') return explainForbiddenGuest(selection.selector);
   const conflict = findPatchConflict(config, guest);
   return conflict && describePatchConflict(conflict, guest, config);
 }
@@ -110,15 +108,10 @@ const fixAndCheck = rich`fix that, then: ${cmd`proxroll check`}`;
  * @param objection Another reason, which counts once the guest is known to be the one that is meant.
  */
 export function getGuestSkipReason(name: string, guest: GuestFacts, configKey: string, objection?: SkipReason): SkipReason | undefined {
-  const { vmid } = guest;
   // Proxmox VE reports a guest's name together with its status. If the status is unknown, an empty name does not mean that the guest was
   // renamed.
   if (guest.name === '' && !guest.status.known) return getNotRunningSkipReason(guest);
-  if (guest.name !== name)
-    return {
-      why: `${configKey} expects the name ${name}, so the VMID may now belong to a different guest`,
-      remedy: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
-    };
+  if (guest.name !== name) return explainRenamedGuest(configKey, name, guest);
   if (objection !== undefined) return objection;
   if (guest.template) return { why: 'the guest is a template', remedy: `remove it from ${configKey}`, isExpected: true };
   return getHaSkipReason(guest) ?? getNotRunningSkipReason(guest);

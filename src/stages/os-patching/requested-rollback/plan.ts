@@ -36,7 +36,7 @@ export async function planRequestedRollback(
   const { title, stage, snapshot, snapshotAtMs, runs, updates } = rollback;
   const guest = valueOrDefault(cluster.guests, []).find((one) => isSameGuest(getGuestFingerprint(one), rollback.guest));
   if (guest === undefined)
-    return { machines: [], skippedMachines: [{ subject: title, why: 'the guest can no longer be found', remedy: cmd`proxroll guests` }] };
+    return { machines: [], skippedMachines: [{ subject: title, why: 'the guest can no longer be found', remedy: cmd`proxroll updates` }] };
   const restore = isBackupName(snapshot) ? await assessRestore(guest, snapshot, cluster, runtime) : undefined;
   if (restore !== undefined && restore.kind !== 'possible') {
     const remedy = formatGuestRollbackCommand(toGuestRollbackRequest(rollback));

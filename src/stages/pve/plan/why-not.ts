@@ -38,7 +38,7 @@ export interface PlanWithFindings {
 /**
  * Explains why a node would not be patched or a guest would not be migrated.
  *
- * @param target A node name, VMID or guest name, or `undefined` for all of them.
+ * @param target A node's name or a VMID, or `undefined` for everything.
  * @returns `undefined` if there is no such node or guest.
  */
 export function explainSkippedNodesAndGuests(
@@ -54,14 +54,18 @@ export function explainSkippedNodesAndGuests(
     ];
   if (cluster.nodes.some((node) => node.name === target)) return explainNode(target, checked, config);
   const guests = cluster.guests.known ? cluster.guests.value : [];
-  const guest = guests.find(({ vmid }) => String(vmid) === target) ?? guests.find(({ name }) => name !== '' && name === target);
+  const guest = guests.find(({ vmid }) => String(vmid) === target);
   return guest === undefined ? undefined : explainGuest(guest, checked, config);
+}
+
+export function listNodeBlockers(node: string, cluster: ClusterState, findings: readonly Finding[]): readonly Finding[] {
+  const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
+  return findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
 }
 
 function explainNode(node: string, checked: PlanWithFindings, config: Config): readonly SkippedNodeOrGuestExplanation[] {
   const { cluster, findings, plan } = checked;
-  const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
-  const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
+  const blockers = listNodeBlockers(node, cluster, findings);
   return [
     ...explainSkippedMachines(plan).filter(({ subject }) => subject === node),
     ...blockers.map((finding) => explainFinding(finding, checked, config)),
@@ -142,7 +146,7 @@ function explainFinding(finding: Finding, { plan, cluster }: PlanWithFindings, c
   };
 }
 
-function explainSkippedMachines({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
+export function explainSkippedMachines({ skippedMachines }: Plan): readonly SkippedNodeOrGuestExplanation[] {
   return skippedMachines.map(({ subject, remedy = '', ...reason }) => ({ subject, why: formatSkipReason(reason), remedy }));
 }
 

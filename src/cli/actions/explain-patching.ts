@@ -1,0 +1,52 @@
+/** Finds out for `proxroll updates NAME` whether a run would patch a machine now, and why. Nothing is changed or stored. */
+import { findSelectingEntry } from '../../config/guest-selection-text.ts';
+import type { Runtime } from '../../engine/context/runtime.ts';
+import { listDiscoveredMachines, listMeanings, type MachineList } from '../../engine/targets/machine-names.ts';
+import { collectInventory } from '../../inventory/refresh.ts';
+import { addSkipReason } from '../../inventory/targets.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { InventoryRow } from '../../model/inventory/inventory.ts';
+import type { PatchOutlook } from '../../model/inventory/patch-outlook.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { valueOrDefault } from '../../model/query-result.ts';
+import { listGuestUpdateStatuses } from '../../stages/guests/list-guests.ts';
+import { discoverCluster } from '../../stages/pve/discovery/discover.ts';
+import { wouldAddGuest } from '../config-suggest/guest-groups.ts';
+import { suggestGuestLines } from '../config-suggest/suggest-config.ts';
+import { checkNodes } from './plan-cluster.ts';
+
+export interface PatchingExplanation {
+  readonly list: MachineList;
+  /** There may be several, because the names of guests need not be unique. */
+  readonly outlooks: readonly PatchOutlook[];
+}
+
+export async function explainPatching(word: string, runtime: Runtime): Promise<PatchingExplanation> {
+  const cluster = await discoverCluster(runtime);
+  const list = listDiscoveredMachines(runtime.config, cluster);
+  const meanings = listMeanings(word, list.machines);
+  if (meanings.length === 0) return { list, outlooks: [] };
+  const only = meanings.map(({ title }) => title);
+  const { inventory } = await collectInventory(runtime, cluster, { fetchLists: false, only, skipsOthers: true });
+  const rows = inventory.rows.filter(({ title }) => only.includes(title));
+  const explain = (row: InventoryRow) => (row.kind === 'node' ? explainNode : explainMachine)(row, cluster, runtime);
+  return { list, outlooks: await Promise.all(rows.map(explain)) };
+}
+
+async function explainNode(row: InventoryRow, cluster: ClusterState, runtime: Runtime): Promise<PatchOutlook> {
+  const findings = (await checkNodes(runtime)).findings;
+  const { listNodeBlockers } = await import('../../stages/pve/plan/why-not.ts');
+  const [blocker] = listNodeBlockers(row.name, cluster, findings);
+  return { row: addSkipReason(row, blocker && { why: blocker.headline, remedy: blocker.advice }) };
+}
+
+async function explainMachine(row: InventoryRow, cluster: ClusterState, runtime: Runtime): Promise<PatchOutlook> {
+  const { config } = runtime;
+  const guest = valueOrDefault(cluster.guests, []).find(({ vmid }) => vmid === row.vmid);
+  if (guest === undefined) return { row };
+  if (!wouldAddGuest(`${guest.vmid}`, guest, config)) return { row, ...omitUndefined({ selectedBy: findSelectingEntry(config, guest) }) };
+  const listed = await listGuestUpdateStatuses(runtime, cluster, [guest.vmid]);
+  const { why, remedy } = listed[0] ?? {};
+  if (why !== undefined) return { row, enrolment: { kind: 'impossible', why, ...omitUndefined({ remedy }) } };
+  return { row, enrolment: { kind: 'possible', lines: await suggestGuestLines(listed, cluster, runtime) } };
+}

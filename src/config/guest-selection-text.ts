@@ -1,0 +1,56 @@
+/** Says which entry of the configuration has a guest patched, or why none does. */
+import { resolveGuestSetting } from '../model/guest-selectors/selected-setting.ts';
+import type { SkipReason } from '../model/plan/plan.ts';
+import { cmd, rich, type RichText } from '../model/text/rich-text.ts';
+import { decideGuestSelection, findGuestConfigByVmid, parseExclusion, type PatchCandidate } from './guest-patching.ts';
+import { findMachineConfigByVmid } from './machine-settings.ts';
+import type { Config } from './schema.ts';
+
+type SelectionConfig = Pick<Config, 'guests' | 'machines'>;
+type Explanation = SkipReason & { readonly remedy: RichText };
+
+/** Returns the key of the most specific entry that matches a selected guest, such as `guests.patch.type:ct`. */
+export function findSelectingEntry(config: SelectionConfig, guest: PatchCandidate): string | undefined {
+  const [key] = findMachineConfigByVmid(config, guest.vmid) ?? [];
+  if (key !== undefined) return `machines.${key}`;
+  if (decideGuestSelection(config, guest).kind !== 'selected') return undefined;
+  const entry = resolveGuestSetting(config.guests.patch, guest, () => true);
+  return entry.kind === 'set' ? `guests.patch.${entry.selector}` : undefined;
+}
+
+/** The line itself depends on what is inside the guest, so the advice only leads to it. */
+function formatEnrolmentAdvice(vmid: number): RichText {
+  return rich`for the line that enrols this one: ${cmd`proxroll updates ${vmid}`}`;
+}
+
+export function explainForbiddenGuest(selector: string): Explanation {
+  const remedy = selector.startsWith('tag:') ? 'remove the tag from the guest' : 'change that entry to false';
+  return { why: `guests.patch.${selector} is set to never`, remedy, isExpected: true };
+}
+
+/** The advice changes only the name, so that the entry keeps its snapshot and backup. */
+export function explainRenamedGuest(configKey: string, expectedName: string, { name }: Pick<PatchCandidate, 'name'>): Explanation {
+  return {
+    why: `${configKey} expects the name ${expectedName}, so the VMID may now belong to a different guest`,
+    remedy: `if this is the right guest, change the name in that entry to ${name}`,
+  };
+}
+
+/** Explains a guest that `guests.patch` does not have patched, whatever its state. */
+export function explainUnselectedGuest(config: SelectionConfig, guest: PatchCandidate): Explanation {
+  const { patch } = config.guests;
+  const expectedName = findGuestConfigByVmid(config, guest.vmid)?.name;
+  if (expectedName !== undefined && expectedName !== guest.name) return explainRenamedGuest('guests.patch', expectedName, guest);
+  // No other entry overrules `never`, so advice about one would not work.
+  const never = resolveGuestSetting(patch, guest, (entry) => parseExclusion(entry) === 'never' || undefined);
+  if (never.kind === 'set') {
+    const { why, remedy } = explainForbiddenGuest(never.selector);
+    return { why, remedy: never.selector.startsWith('tag:') ? remedy : 'remove that entry' };
+  }
+  const entry = resolveGuestSetting(patch, guest, (one) => parseExclusion(one) === false || undefined);
+  if (entry.kind !== 'set') return { why: 'no entry in guests.patch selects it', remedy: rich`to enrol new guests: ${cmd`proxroll setup`}; ${formatEnrolmentAdvice(guest.vmid)}` };
+  return {
+    why: `guests.patch.${entry.selector} is set to false`,
+    remedy: entry.selector === `${guest.vmid}` ? 'remove that entry' : formatEnrolmentAdvice(guest.vmid),
+  };
+}
