@@ -72,8 +72,8 @@ export function listDiscoveredMachines(config: MachinesConfig, { nodes, guests }
 /** Describes a machine of which a stored file has only the title. */
 export function nameStoredMachine(title: string, config: MachinesConfig): NamedMachine {
   const guest = parseGuestTitle(title);
-  if (guest === undefined)
-    return Object.hasOwn(config.machines, title) ? { kind: 'machine', title, name: title, key: title } : nameNode(title);
+  const isNode = /^[a-z0-9-]+$/i.test(title) && !Object.hasOwn(config.machines, title);
+  if (guest === undefined) return isNode ? nameNode(title) : { kind: 'machine', title, name: title, key: title };
   return { kind: 'guest', title, name: guest.name ?? '', vmid: guest.vmid, ...omitUndefined({ key: findMachineKey(guest.vmid, config) }) };
 }
 
