@@ -48,7 +48,11 @@ export function explainUnselectedGuest(config: SelectionConfig, guest: PatchCand
     return { why, remedy: never.selector.startsWith('tag:') ? remedy : 'remove that entry' };
   }
   const entry = resolveGuestSetting(patch, guest, (one) => parseExclusion(one) === false || undefined);
-  if (entry.kind !== 'set') return { why: 'no entry in guests.patch selects it', remedy: rich`to enrol new guests: ${cmd`proxroll setup`}; ${formatEnrolmentAdvice(guest.vmid)}` };
+  if (entry.kind !== 'set')
+    return {
+      why: 'no entry in guests.patch selects it',
+      remedy: rich`to enrol new guests: ${cmd`proxroll setup`}; ${formatEnrolmentAdvice(guest.vmid)}`,
+    };
   return {
     why: `guests.patch.${entry.selector} is set to false`,
     remedy: entry.selector === `${guest.vmid}` ? 'remove that entry' : formatEnrolmentAdvice(guest.vmid),

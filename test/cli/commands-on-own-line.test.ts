@@ -30,5 +30,5 @@ test('status prints the command that releases a hold on its own line, but not on
 test('updates prints the fix for a skipped guest on its own line', async () => {
   const program = await createUndrainedProgram();
   await runCommand(program, 'updates --refresh');
-  await assertPrintsLine(program, 'updates db', 'proxroll guests');
+  await assertPrintsLine(program, 'updates db', 'qm set 101 --agent 1');
 });

@@ -26,28 +26,28 @@ const helps: readonly [argv: string, text: string][] = [
       -h, --help           show this help
 
     Patch nodes and guests:
-      setup                 answer a few questions, and turn the timer on; repeat it
-                            to add new guests
-      status                show whether all is well, and the current or last run
-      updates [name]        show the pending updates of every node, guest and
-                            machine, worst first
-      plan [target...]      show what a run would do, what it would skip, and why
-      run [target...]       show the plan, ask for confirmation, then start the run
-                            and show its progress
-      history [run]         list or compare past runs, or a guest's updates
+      setup                  answer a few questions, and turn the timer on; repeat
+                             it to add new guests
+      status                 show whether all is well, and the current or last run
+      updates [machine]      show the pending updates of every node, guest and
+                             machine, worst first
+      plan [machine...]      show what a run would do, what it would skip, and why
+      run [machine...]       show the plan, ask for confirmation, then start the run
+                             and show its progress
+      history [run]          list or compare past runs, or a guest's updates
 
     Leave something alone:
-      hold [node]           exclude a node or guest from runs until you release it
-      unhold [node]         release a node or guest that was put on hold
-      reject [package]      keep a version of a package off all machines, or list
-                            the rejected ones
+      hold [node]            exclude a node or guest from runs until you release it
+      unhold [node]          release a node or guest that was put on hold
+      reject [package]       keep a version of a package off all machines, or list
+                             the rejected ones
 
     When something is wrong:
-      check [target...]     check whether a run can start, and list any problems
-                            that prevent it
-      rollback <machine>    take back a guest's last update, or a node's kernel or
-                            package
-      dismiss <name...>     stop a machine's reminders until their cause changes
+      check [machine...]     check whether a run can start, and list any problems
+                             that prevent it
+      rollback <machine>     take back a guest's last update, or a node's kernel or
+                             package
+      dismiss <machine...>   stop a machine's reminders until their cause changes
 
     Exit codes: 0 ok, 1 bug, 2 usage, 3 blocked, 4 paused, 5 busy, 6 incomplete.
     More: proxroll help all, proxroll help COMMAND, man proxroll
@@ -56,18 +56,18 @@ const helps: readonly [argv: string, text: string][] = [
   [
     'run --help',
     `
-    Usage: proxroll run [options] [target...]
+    Usage: proxroll run [options] [machine...]
 
     show the plan, ask for confirmation, then start the run and show its progress
 
     Arguments:
-      target                 limit the run to a node, a guest (110, pihole, tag:web,
+      machine                limit the run to a node, a guest (110, pihole, tag:web,
                              pool:prod, type:ct, type:vm) or a name under machines;
                              can be repeated
 
     Options:
       --dry-run              show the steps of a run without changing anything
-      --node <name>          limit the run to this node; can be repeated
+      --node <node>          limit the run to this node; can be repeated
       --stage <name>         limit the run to this stage: nodes, guests, machines,
                              unifi, certificates or exporters; can be repeated
       --schedule <schedule>  use the targets and settings of this schedule
@@ -89,17 +89,17 @@ const helps: readonly [argv: string, text: string][] = [
   [
     'plan --help',
     `
-    Usage: proxroll plan [options] [command] [target...]
+    Usage: proxroll plan [options] [command] [machine...]
 
     show what a run would do, what it would skip, and why
 
     Arguments:
-      target                           limit the run to a node, a guest (110,
+      machine                          limit the run to a node, a guest (110,
                                        pihole, tag:web, pool:prod, type:ct, type:vm)
                                        or a name under machines; can be repeated
 
     Options:
-      --node <name>                    limit the run to this node; can be repeated
+      --node <node>                    limit the run to this node; can be repeated
       --stage <name>                   limit the run to this stage: nodes, guests,
                                        machines, unifi, certificates or exporters;
                                        can be repeated
@@ -153,7 +153,7 @@ const helps: readonly [argv: string, text: string][] = [
       show [options]   show the settings that you changed, with their defaults
       apply            apply the configured schedule to proxroll.timer; this happens
                        automatically while the timer is on
-  sudoers          print the sudoers file that gives ssh_user full root access;
+      sudoers          print the sudoers file that gives ssh_user full root access;
                        install it as /etc/sudoers.d/proxroll on every node
       help [command]   show help for a command
     `,

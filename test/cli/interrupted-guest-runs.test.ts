@@ -139,7 +139,10 @@ test('why-not says why a listed guest is not patched, and does not promise to pa
   const guests = { 201: container('app', 'pve2', { pending: [] }) };
   const program = await createProgram({ due: ['pve2'], guests }, { guests: { patch: { app: true } } });
   assert.match((await program.calls(['why-not', '201'])).out, /nothing pending/);
-  assert.equal((await program.calls(['why-not', '102'])).out, 'Nothing prevents 102 from being migrated.\n');
+  assert.match(
+    (await program.calls(['why-not', '102'])).out,
+    /^vm 102 \(db\)\n {2}it is not patched: no entry[^]*\nNothing prevents 102 from being migrated\.\n$/,
+  );
 });
 
 test('a pause ends HA maintenance if a name server is stuck in it, although that restarts the other one', async () => {

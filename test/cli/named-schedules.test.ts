@@ -77,7 +77,7 @@ test('a target that no longer exists drops out, and a schedule without any other
   const program = await createProgram('gone: { schedule: daily 04:00, targets: [999, tag:old] }', shop.replace('120', '[999, 120]'));
   assert.deepEqual(await fireTimer(program), [3, 0]);
   assert.deepEqual(countPending(program), [2, 2, 0]);
-  assert.match(program.log, /no node, guest or machine matches the target 999.*correct schedules\.gone\.targets \(\S+:4\)/);
+  assert.match(program.log, /no node, guest or machine matches 999.*correct schedules\.gone\.targets \(\S+:4\)/);
   assert.match(oneLine(await program.calls(['report'])), /target 999:? no node, guest or machine matches/);
   assert.ok(program.disk.files.has('schedules/gone/last-start.json'));
 });

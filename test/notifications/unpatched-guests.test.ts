@@ -76,5 +76,8 @@ test('sends one message when the entry of a guest gets lost', async () => {
   await program.calls(['updates', '--refresh']);
   await program.calls(['updates', '--refresh']);
   assert.equal(texts.length, 1);
-  assert.match(texts[0] ?? '', /^wiki is no longer patched \(pve1\)\s+No entry in guests\.patch covers it\.[^]*\n {4}proxroll guests\n/);
+  assert.match(
+    texts[0] ?? '',
+    /^wiki is no longer patched \(pve1\)\s+No entry in guests\.patch covers it\.[^]*\n {4}proxroll updates \d+\n/,
+  );
 });

@@ -33,6 +33,7 @@ import { planDifferencesOutput, planOutput } from '../json/planning.ts';
 import { findSchedule } from '../../config/schedules.ts';
 import { getScheduleName } from '../../model/schedules/run-schedule.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { spellNodeOption } from '../options/machine-argument.ts';
 
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
@@ -44,7 +45,9 @@ export function addPlanCommand(program: Command, session: CliSession): void {
     .option('--renew', 'plan a run that renews every certificate, even if it is not due for renewal')
     .option('--changes', 'list every package with its old and new version, and its changelog if available')
     .option('--json', 'print the findings and the plan as JSON')
-    .action((targets: readonly string[], options: PlanOptions) => showPlan(session, targets, options));
+    .action(async (targets: readonly string[], options: PlanOptions) =>
+      showPlan(session, targets, await spellNodeOption(session, options)),
+    );
   plan
     .command('diff')
     .description('compare two plans, each given as a digest, a file written by plan --json, or "now" for the current plan')

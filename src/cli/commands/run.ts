@@ -36,6 +36,7 @@ import { notStartedOutput } from '../json/status.ts';
 import { fallbackPolicyLine } from '../../model/guest-policies/evacuation-method.ts';
 import { parseGuestRollbackRequest } from './rollback-guest.ts';
 import { cmd, rich } from '../../model/text/rich-text.ts';
+import { spellNodeOption } from '../options/machine-argument.ts';
 
 interface RunOptions extends NodeAndStageFilterOptions {
   readonly dryRun?: true;
@@ -101,8 +102,8 @@ export function addRunCommand(program: Command, session: CliSession): void {
         session.inService = true;
         if (options.killedBy !== undefined) return handleKilledService(session, options.killedBy);
         session.exit = await runAsSystemdService(session, options.node ?? [], toTrigger(options));
-      } else if (options.dryRun) await dryRun(session, options);
-      else await startAndFollow(session, options);
+      } else if (options.dryRun) await dryRun(session, await spellNodeOption(session, options));
+      else await startAndFollow(session, await spellNodeOption(session, options));
     });
 }
 

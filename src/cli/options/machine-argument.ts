@@ -40,6 +40,15 @@ export function listNamedVmids(words: readonly string[], list: MachineList): rea
   });
 }
 
+/** Spells the values of `--node`. */
+export async function spellNodeOption<Options extends { readonly node?: readonly string[] }>(
+  session: CliSession,
+  options: Options,
+): Promise<Options> {
+  if (options.node === undefined) return options;
+  return { ...options, node: [...new Set(await Promise.all(options.node.map((word) => spellNodeName(session, word))))] };
+}
+
 /** Returns the node's own spelling. Any other word stays as it is, because the command knows best why it cannot be used. */
 export async function spellNodeName(session: CliSession, word: string): Promise<string> {
   const nodes = await (await session.connectForRecords()).listNodeNames();

@@ -131,12 +131,12 @@ schedules:
 `;
   const { exit, lines } = await checked(text, cluster);
   assert.deepEqual(
-    lines.map((line) => line.replace(`${configFile}:`, '').replace(/: (correct|for the line) .*/, '')),
+    lines.map((line) => line.replace(`${configFile}:`, '').replace(/: (correct|to enrol) .*/, '')),
     [
       '13:5: schedules.monthly.schedule: no run can ever start, because no maintenance window is open at first Sun of the month 03:00; change schedule or windows',
-      '8:9: schedules.nightly.targets: no node, guest or machine matches the target dns2: did you mean dns1?',
+      '8:9: schedules.nightly.targets: no node, guest or machine matches dns2: did you mean dns1?',
       '10:9: schedules.nightly.targets: the configuration does not select vm 111 (mail) for patching',
-      '11:9: schedules.nightly.targets: no node, guest or machine matches the target nodes: for that stage, write stages: [nodes]',
+      '11:9: schedules.nightly.targets: no node, guest or machine matches nodes: for that stage, write stages: [nodes]',
       '9:9: schedules.nightly.targets: no guest matches the target tag:web',
     ],
   );

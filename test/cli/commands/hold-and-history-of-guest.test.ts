@@ -30,12 +30,12 @@ test('refuses a hold that could reach the wrong guest, or would have no effect',
   };
   const { program } = await NightlySite.create(guests, 'guests.patch: { type:ct: true, own: { hold_paths: [/srv/busy] } }');
   const refusals = {
-    twin: /VMIDs: 110, 111/,
+    twin: /instead: 110, 111/,
     off: /is not running/,
     own: /would ignore the hold/,
     mute: /nothing was changed: vm 114 \(mute\) cannot be reached/,
-    pve9: /no such guest/,
-    'type:ct': /no such guest/,
+    pve9: /no node, guest or machine matches/,
+    'type:ct': /no node, guest or machine matches/,
   };
   for (const [name, expected] of Object.entries(refusals)) {
     const { exit, err } = await program.calls(['hold', name]);

@@ -71,6 +71,13 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     assert.ok(!existsSync(sshd.path('keys/hosts')));
   });
 
+  test('is found by every form of its name', async () => {
+    for (const form of ['120', 'Web', 'name:web', 'vm 120', 'qemu/120', 'vm 120 (web)'])
+      assert.match((await proxroll(['trust', form])).err, /proxroll trust 120 --fingerprint/, form);
+    for (const form of ['BOX', 'machine:box'])
+      assert.match((await proxroll(['trust', form])).err, /proxroll trust box --fingerprint/, form);
+  });
+
   test('must be entered once it is accepted', async () => {
     const { out, asked } = await proxroll(['trust', 'web'], { interactive: true, answer: 'y' });
     assert.match(asked.join(), /web \(127\.0\.0\.1\) presents the host key SHA256:/);

@@ -23,6 +23,7 @@ const nodeForms = ['pve1', 'PVE1', 'node:pve1', 'node/pve1', 'node pve1'];
 const commands: readonly (readonly [string, RegExp | undefined, RegExp | undefined])[] = [
   ['run --dry-run', /ct 103 \(docker\) 1 package/, /pve1/],
   ['plan', /ct 103 \(docker\) 1 package/, /pve1/],
+  ['plan --node', undefined, /pve1/],
   ['check', /./, /./],
   ['updates', /^ct 103 \(docker\): /, /^pve1: /],
   ['history', /^No stored run has patched ct 103 \(docker\)/, /pve1/],
@@ -41,7 +42,10 @@ const commands: readonly (readonly [string, RegExp | undefined, RegExp | undefin
 for (const [command, ofGuest, ofNode] of commands)
   test(`${command} takes every form of a name`, async () => {
     const call = await createSite();
-    const rows = [...guestForms.map((form) => [form, '103', ofGuest] as const), ...nodeForms.map((form) => [form, 'pve1', ofNode] as const)];
+    const rows = [
+      ...guestForms.map((form) => [form, '103', ofGuest] as const),
+      ...nodeForms.map((form) => [form, 'pve1', ofNode] as const),
+    ];
     const exits = new Map<string, number>();
     for (const [form, machine, expected] of rows) {
       if (expected === undefined) continue;

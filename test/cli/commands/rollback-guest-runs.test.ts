@@ -74,7 +74,7 @@ test('refuses without stopping the guest', async () => {
   const stops = guest.interruptions.length;
   assert.match(await call('rollback wiki'), /proxroll rollback wiki --yes/);
   assert.match(await call('rollback wiki --yes --package libexpat1', 3), /only go back as a whole/);
-  assert.match(await call('rollback type:ct --yes', 3), /no such guest/);
+  assert.match(await call('rollback type:ct --yes', 3), /no node, guest or machine matches/);
   guest.snapshots = [...guest.snapshots, 'mine'];
   assert.match(await call('rollback wiki --yes --snapshot mine', 3), /has no snapshot mine .*--snapshot proxroll-/);
   assert.match(await call('rollback wiki --yes', 3), /would destroy newer .*pct delsnapshot 110 mine/);

@@ -82,7 +82,7 @@ test('does not pin another kernel than the one that was confirmed', async () => 
 
 test('refuses bad input with the way forward', async () => {
   const program = await createProgram();
-  await assertCommand(program, 'rollback pve9 --yes', 3, /there is no node pve9.*pve1, pve2, pve3/);
+  await assertCommand(program, 'rollback pve9 --yes', 3, /no node, guest or machine matches pve9/);
   await assertCommand(program, 'rollback pve2 --yes', 3, /pve2 has no earlier kernel/);
   await assertCommand(program, 'rollback pve2 --yes --package a=1', 2, /a=1 is not the name of a package/);
   await assertCommand(program, 'rollback pve2 --yes --package nano', 3, /nano is not installed on pve2/);

@@ -111,17 +111,16 @@ test('plans the devices of a controller only if it is a target', async () => {
 test('plans a group once the advised line is added', async () => {
   const program = await createCluster();
   program.config = 'guests: { patch: { 202: wiki } }\n';
-  const [line] = /guests: \{ patch: .*\}/.exec(toOneLine((await program.calls(['plan', 'tag:web'])).err)) ?? [];
-  assert.equal(line, 'guests: { patch: { tag:web: { snapshot: if-possible } } }');
-  program.config += line;
-  assert.match((await program.calls(['plan', 'tag:web'])).out, /^guests\n {2}ct 201 \(pihole\) .*\n(?: {3}.*\n)* {2}ct 203 \(shop\) /);
+  assert.match(toOneLine((await program.calls(['plan', 'tag:web'])).err), /the line that enrols it: proxroll updates 201/);
+  program.config += /^guests:\n[^]*/m.exec((await program.calls(['updates', '201'])).out)?.[0];
+  assert.match((await program.calls(['plan', 'tag:web'])).out, /^guests\n {2}ct 201 \(pihole\) /);
 });
 
 test('starts nothing for a target that cannot be used', async () => {
   const program = await createCluster();
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [['run', 'shop', '--yes'], /does not select ct 203 \(shop\) for patching.*proxroll guests 203/],
-    [['plan', 'pihole', 'pihloe'], /no node, guest or machine matches the target pihloe.*did you mean pihole\?/],
+    [['run', 'shop', '--yes'], /does not select ct 203 \(shop\) for patching.*proxroll updates 203/],
+    [['plan', 'pihole', 'pihloe'], /no node, guest or machine matches pihloe.*did you mean pihole\?/],
     [['check', 'tag:db'], /no guest matches the target tag:db/],
     [['plan', 'pve2', 'pihole', '--stage', 'guests'], /--stage leaves out pve2/],
     [['check', 'pve2', '--release', '9'], /takes no targets/],

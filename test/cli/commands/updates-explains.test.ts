@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { buildContainer, NightlySite } from '../../engine/records/nightly-site.ts';
 import type { SimulatedProgram } from '../simulated-program.ts';
 import { fix } from '../../stages/lasting-failures/site.ts';
-import { SimSystemd } from '../../year/systemd.ts';
 
 const patch = 'guests.patch: { type:ct: { snapshot: true }, tag:no-update: never, 106: false, 107: former, mute: true }';
 
@@ -24,7 +23,6 @@ async function createProgram(): Promise<SimulatedProgram> {
 
 async function print(program: SimulatedProgram, ...argv: string[]): Promise<string> {
   const { out, err } = await program.calls(argv);
-  if (process.env['SHOW']) console.log(`$ ${argv.join(' ')}\n${out}${err}`);
   return `${out}${err}`.replaceAll(/\s+/g, ' ');
 }
 
@@ -47,8 +45,11 @@ test('says what selects a guest, when it is due, and what keeps a run away', asy
   const program = await createProgram();
   await program.calls(['updates', '--refresh']);
   assert.match(await print(program, 'updates', 'wiki'), /due only when you start a run/);
-  new SimSystemd(program).enableTimers();
-  assert.match(await print(program, 'updates', 'wiki'), /selected by guests\.patch\.type:ct next run includes it \(schedule nightly\) due 2026-03-02 03:00 \(nightly\)/);
+  program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  assert.match(
+    await print(program, 'updates', 'wiki'),
+    /selected by guests\.patch\.type:ct next run includes it \(schedule nightly\) due 2026-03-02 03:00 \(nightly\)/,
+  );
   assert.match(await print(program, 'updates', 'off'), /next run skips it: the guest is stopped/);
   assert.match(await print(program, 'updates', 'mute'), /next run skips it: .*guest agent/);
   assert.match(await print(program, 'updates', 'deaf'), /no entry in guests\.patch selects it obstacle .*guest agent/);
@@ -61,7 +62,7 @@ test('says what selects a guest, when it is due, and what keeps a run away', asy
 test('leads from the refusal for a new VM to a line that patches it with a snapshot', async () => {
   const program = await createProgram();
   await program.calls(['updates', '--refresh']);
-  program.world.guests.add(130, buildContainer('erp', { pending: [fix] }, { kind: 'qemu', config: { agent: '1' } }));
+  program.world.addGuest(130, buildContainer('erp', { pending: [fix] }, { kind: 'qemu', config: { agent: '1' } }));
   assert.match(await print(program, 'run', 'erp', '--dry-run'), /proxroll setup .*proxroll updates 130/);
   const readLines = async (command: string) => /^guests:\n[^]*/m.exec((await program.calls([command, '130'])).out)?.[0];
   const lines = await readLines('updates');

@@ -252,7 +252,7 @@ test('refuses an unknown name and a malformed CVE id', async () => {
   await program.calls(['updates', '--refresh']);
   const unknownName = await program.calls(['updates', 'nas']);
   assert.equal(unknownName.exit, Exit.usage);
-  assert.match(unknownName.err, /the last check for updates found no node, guest or machine named nas/);
+  assert.match(unknownName.err, /no node, guest or machine matches nas/);
   assert.equal((await program.calls(['updates', '--cve', '2024-3094'])).exit, Exit.usage);
   assert.match(
     await readOutput(program, 'updates', '--cve', 'cve-2024-3094'),

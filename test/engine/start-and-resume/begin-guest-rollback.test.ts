@@ -34,9 +34,9 @@ test('previews a plan with only that guest, and changes nothing', async () => {
 
 test('refuses a name that is neither a node nor a guest', async () => {
   assert.deepEqual(await refuse(await createUpdatedGuest(), 'wiki'), [
-    'there is no node wiki, and no such guest',
+    'no node, guest or machine matches wiki',
     '',
-    'give one of: pve1, pve2, pve3; to list the guests: proxroll guests',
+    'give a name or a VMID; to list the machines: proxroll updates',
   ]);
 });
 
@@ -44,7 +44,11 @@ test('does not choose between guests of the same name', async () => {
   const turn = await createUpdatedGuest();
   Object.assign(turn.harness.world.guest(121), { name: 'shop' });
   await turn.harness.advance(20_000);
-  assert.deepEqual(await refuse(turn, 'shop'), ['several guests are named shop', '', 'give one of these VMIDs: 120, 121']);
+  assert.deepEqual(await refuse(turn, 'shop'), [
+    'the name shop is ambiguous',
+    'it can mean ct 120 (shop) and ct 121 (shop)',
+    'use one of these instead: 120, 121',
+  ]);
 });
 
 test('refuses if the guests cannot be listed', async () => {

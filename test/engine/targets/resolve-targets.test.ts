@@ -46,7 +46,6 @@ function resolve(words: readonly string[], changes: Partial<TargetCandidates> = 
   return [...result.nodes, ...machines, ...result.unpatchedGuests.map((title) => `not ${title}`)].join(', ');
 }
 
-const add = 'in every run, add this to the configuration: guests: { patch:';
 const cases: readonly (readonly [words: readonly string[], expected: string])[] = [
   [['pve2'], 'pve2'],
   [['110'], 'guests/ct 110 (pihole)'],
@@ -59,50 +58,41 @@ const cases: readonly (readonly [words: readonly string[], expected: string])[] 
   [['lost'], 'machines/lost'],
   [['debian'], 'guests/vm 140 (debian)'],
   [['node:pve3', '111', 'machine:nas'], 'pve3, guests/vm 111 (pve3), machines/nas'],
-  [['pve3'], 'the target pve3 is ambiguous | it can mean node pve3 and vm 111 (pve3) | use one of these targets instead: node:pve3, 111'],
-  [['twin'], 'the target twin is ambiguous | it can mean vm 120 (twin) and vm 121 (twin) | use one of these targets instead: 120, 121'],
-  [['nas'], 'the target nas is ambiguous | it can mean vm 170 (nas) and machines.nas | use one of these targets instead: 170, machine:nas'],
+  [['pve3'], 'the name pve3 is ambiguous | it can mean node pve3 and vm 111 (pve3) | use one of these instead: node:pve3, 111'],
+  [['twin'], 'the name twin is ambiguous | it can mean vm 120 (twin) and vm 121 (twin) | use one of these instead: 120, 121'],
+  [['nas'], 'the name nas is ambiguous | it can mean vm 170 (nas) and machines.nas | use one of these instead: 170, machine:nas'],
   [
     ['all'],
     'the target all is ambiguous | it can mean everything, or all guests | for everything, give no target; for the guests alone, use --stage guests',
   ],
   [
     ['tag:web', 'shop'],
-    `the configuration does not select ct 112 (shop) for patching | for the line that has it patched, with a snapshot or backup: proxroll guests 112`,
+    `the configuration does not select ct 112 (shop) for patching | no entry in guests.patch selects it | to enrol new guests: proxroll setup; for the line that enrols this one: proxroll updates 112`,
   ],
   [
     ['130'],
-    'the configuration does not select vm 130 (renamed) for patching | guests.patch.130 expects the name former | to patch it in every run, change that entry to 130: renamed',
+    'the configuration does not select vm 130 (renamed) for patching | guests.patch expects the name former, so the VMID may now belong to a different guest | if this is the right guest, change the name in that entry to renamed',
   ],
   [
     ['tag:test'],
-    `the configuration selects no guest of tag:test for patching | tag:test matches ct 112 (shop) | to patch them ${add} { tag:test: { snapshot: if-possible } } }`,
+    `the configuration selects no guest of tag:test for patching | tag:test matches ct 112 (shop) | for one guest's reason, and the line that enrols it: proxroll updates 112`,
   ],
-  [['900'], 'vm 900 (debian) is a template | only running guests are patched | to list the guests: proxroll guests'],
+  [['900'], 'vm 900 (debian) is a template | only running guests are patched | to list the guests: proxroll updates'],
   [['tag:db'], 'no guest matches the target tag:db | tags in use: test, web | correct the target, or assign the tag in Proxmox VE'],
   [['pool:dev'], 'no guest matches the target pool:dev | pools in use: prod | correct the target, or assign the pool in Proxmox VE'],
-  [
-    ['999'],
-    'no node, guest or machine matches the target 999 | give a node, a VMID, the name of a guest, tag:NAME, pool:NAME, type:ct, type:vm, or a name under machines',
-  ],
-  [
-    ['pihol'],
-    'no node, guest or machine matches the target pihol | the names of the guests on pve2 are unknown at the moment | did you mean pihole?',
-  ],
+  [['999'], 'no node, guest or machine matches 999 | give a name or a VMID; to list the machines: proxroll updates'],
+  [['pihol'], 'no node, guest or machine matches pihol | the names of the guests on pve2 are unknown at the moment | did you mean pihole?'],
 ];
 for (const [words, expected] of cases) test(`resolves ${words.join(' ')}`, () => assert.equal(resolve(words), expected));
 
 test('does not advise a line that another entry would overrule', () => {
   const advise = (word: string, patch: object) => resolve([word], { config: config({ guests: { patch } }) }).replace(/^.*? \| /, '');
-  assert.equal(
-    advise('shop', { all: true, 'tag:test': 'never' }),
-    'guests.patch says never for tag:test | change that entry, or change the guest so that it no longer matches',
-  );
-  assert.equal(advise('shop', { 112: false }), 'guests.patch.112 excludes it | to patch it in every run, change that entry to 112: shop');
+  assert.equal(advise('shop', { all: true, 'tag:test': 'never' }), 'guests.patch.tag:test is set to never | remove the tag from the guest');
+  assert.equal(advise('shop', { 112: false }), 'guests.patch.112 is set to false | remove that entry');
   for (const patch of [{ 'tag:test': false }, { shop: false }])
     assert.equal(
       advise('tag:test', patch),
-      "tag:test matches ct 112 (shop) | guests.patch excludes them; for one guest's reason: proxroll plan 112",
+      "tag:test matches ct 112 (shop) | for one guest's reason, and the line that enrols it: proxroll updates 112",
     );
 });
 
@@ -118,7 +108,7 @@ test('does not say that nothing matches if the guests cannot be listed', () => {
   for (const word of ['110', 'pihole', 'tag:web'])
     assert.equal(
       resolve([word], { guests }),
-      `cannot tell what the target ${word} means, because the guests cannot be listed | no quorum | fix that, then: proxroll check`,
+      `cannot tell what ${word} means, because the guests cannot be listed | no quorum | fix that, then: proxroll check`,
     );
   assert.equal(resolve(['pve2'], { guests }), 'pve2');
 });

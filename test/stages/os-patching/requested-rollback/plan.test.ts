@@ -112,6 +112,6 @@ test('gives a save in a backup its time, and warns of that outage', async () => 
 test('plans nothing for another guest with the same VMID', async () => {
   assert.deepEqual(withPlainText(await plan({}, { guest: { kind: 'lxc', vmid: 120, name: 'wiki' } })), {
     machines: [],
-    skippedMachines: [{ subject: 'ct 120 (shop)', why: 'the guest can no longer be found', remedy: 'proxroll guests' }],
+    skippedMachines: [{ subject: 'ct 120 (shop)', why: 'the guest can no longer be found', remedy: 'proxroll updates' }],
   });
 });
