@@ -45,7 +45,7 @@ test('says what selects a guest, when it is due, and what keeps a run away', asy
   const program = await createProgram();
   await program.calls(['updates', '--refresh']);
   assert.match(await print(program, 'updates', 'wiki'), /due only when you start a run/);
-  program.world.node('pve1').sickUnits.set('proxroll.timer', 'active');
+  program.nextStartMs = Date.UTC(2026, 2, 2, 3);
   assert.match(
     await print(program, 'updates', 'wiki'),
     /selected by guests\.patch\.type:ct next run includes it \(schedule nightly\) due 2026-03-02 03:00 \(nightly\)/,
@@ -56,7 +56,7 @@ test('says what selects a guest, when it is due, and what keeps a run away', asy
   await program.calls(['hold', 'wiki', '--reason', 'exams']);
   assert.match(await print(program, 'updates', 'wiki'), /next run skips it: .*on hold.*exams/);
   await program.calls(['hold', 'pve1', '--reason', 'new disks']);
-  assert.match(await print(program, 'updates', 'pve1'), /next run skips it: .*on hold.*new disks/);
+  assert.match(await print(program, 'updates', 'pve1'), /next run skips it: held by .*new disks/);
 });
 
 test('leads from the refusal for a new VM to a line that patches it with a snapshot', async () => {
