@@ -81,6 +81,13 @@ test('says nothing and purges everything once the run has ended', async (t) => {
   assert.equal(existsSync(stateFolder), false);
 });
 
+test("purges systemd's record of the last daily refresh", (t) => {
+  const stamps = ['apt-daily', 'proxroll-updates'].map((name) => [`../systemd/timers/stamp-${name}.timer`, ''] as const);
+  const { stateFolder, runScript } = createSystem(t, stamps);
+  runScript('postrm', 'purge');
+  assert.deepEqual(readdirSync(join(stateFolder, '../systemd/timers')), ['stamp-apt-daily.timer']);
+});
+
 test('says nothing if there is no state folder', (t) => {
   const { runScript } = createSystem(t, []);
   assert.equal(runScript('prerm', 'remove') + runScript('postrm', 'purge'), '');
