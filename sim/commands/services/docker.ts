@@ -12,10 +12,10 @@ export function simulateDocker(process: SimProcess): number {
   return 0;
 }
 
-/** Compose names a container PROJECT-SERVICE-NUMBER. Every simulated project has its folder in `/opt`. */
+/** Compose names a container PROJECT-SERVICE-NUMBER, and its version 1 used underscores. Every simulated project has its folder in `/opt`. */
 function formatComposeLabels(name: string): readonly string[] {
-  const project = /^(.+)-[a-z]+-\d+$/.exec(name)?.[1];
-  return project === undefined ? [] : [`/opt/${project}|/opt/${project}/compose.yaml`];
+  const [, project, separator] = /^(.+)([-_])[a-z]+\2\d+$/.exec(name) ?? [];
+  return project === undefined ? [] : [`/opt/${project}|/opt/${project}/compose.yaml|${separator === '_' ? '1.29.2' : '2.26.1'}`];
 }
 
 function inspectContainers(process: SimProcess, names: readonly string[]): number {

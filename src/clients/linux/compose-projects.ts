@@ -8,10 +8,15 @@ export interface ComposeProject {
   readonly file: string;
 }
 
-const format = '{{.Label "com.docker.compose.project.working_dir"}}|{{.Label "com.docker.compose.project.config_files"}}';
+const format = ['project.working_dir', 'project.config_files', 'version']
+  .map((name) => `{{.Label "com.docker.compose.${name}"}}`)
+  .join('|');
 const maxProjects = 100;
 
-/** The folders end up in the configuration, so a project with unusual characters in its path is left out. */
+/**
+ * The folders end up in the configuration, so a project with unusual characters in its path is left out. So is one that docker-compose 1
+ * has started, because the recipe needs the Compose plug-in.
+ */
 export const composeProjectsQuery: Query<readonly ComposeProject[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'docker', 'ps', '--filter', 'label=com.docker.compose.oneoff=False', '--format', format),
   ({ exitCode, stdout }, source, fail) => {
@@ -20,7 +25,8 @@ export const composeProjectsQuery: Query<readonly ComposeProject[]> = rawQuery(
     const projects = new Map<string, ComposeProject>();
     for (const line of nonEmptyLines(stdout)) {
       if (!line.includes('|')) throw createUnparsableOutputError(source, "a container's labels", line);
-      const [, folder, file] = /^(\/[\w@+. /-]{0,200})\|(\/[\w@+. /-]{1,250})(?:,|$)/.exec(line) ?? [];
+      if (/\|1\.[^|]*$/.test(line)) continue;
+      const [, folder, file] = /^(\/[\p{L}\w@+. /-]{0,200})\|(\/[\p{L}\w@+. /-]{1,250})[,|]/u.exec(line) ?? [];
       if (folder !== undefined && file !== undefined && projects.size < maxProjects) projects.set(folder, { folder, file });
     }
     return [...projects.values()];

@@ -84,6 +84,13 @@ test('updates the applications that it has found, with the Compose folders that 
   assert.doesNotMatch((await site.program.calls(['plan'])).out, /house/);
 });
 
+test('offers no project of docker-compose 1, which the recipe would decline each night', async () => {
+  const site = await SetupSite.create([container('old', { containers: ['wiki_web_1'], files: { '/opt/wiki/compose.yaml': '' } })]);
+  const { exit, text } = await site.setUp(undefined, '--guests', 'yes', '--nodes', 'manual', '--applications', 'yes');
+  assert.equal(exit, 0, text);
+  assert.doesNotMatch(site.program.config, /recipe:/);
+});
+
 test('offers a new VM and a new application once', async () => {
   const site = await SetupSite.create([web]);
   await site.setUp(['y', 'y', '']);
