@@ -126,6 +126,12 @@ export const proofCatalog = {
     variants: onTrixie,
     guards: ['src/gates/disruption/routers.ts', 'src/stages/pve/preflight-checks/quorum'],
   },
+  setup: {
+    usage: 'DEB',
+    summary: 'apt install and proxroll setup in a terminal lead to a patched guest in the next night, with each answer about the nodes',
+    variants: bothSuites,
+    everyRelease: onTrixie,
+  },
   nights: {
     usage: 'DEB',
     summary: 'five runs of the timer while one guest has a broken repository, one a failing command and one backups under /mnt',

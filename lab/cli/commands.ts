@@ -47,6 +47,7 @@ import { proveSchedules } from '../proofs/schedules/prove.ts';
 import { proveNights } from '../proofs/patching/nights.ts';
 import { proveProblemsUpgrade } from '../proofs/patching/problems-upgrade.ts';
 import { proveOutages } from '../proofs/schedules/prove-outages.ts';
+import { proveSetup } from '../proofs/setup/prove.ts';
 import { proveRealUpdates } from '../proofs/real-updates/prove.ts';
 
 /** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
@@ -65,6 +66,7 @@ const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabR
   'approved-versions': proveApprovedVersions,
   'slow-services': proveSlowServices,
   'update-commands': proveUpdateCommands,
+  setup: proveSetup,
   nights: proveNights,
   compose: proveCompose,
   distributions: proveDistributions,

@@ -27,14 +27,18 @@ export class CalendarNode {
   constructor(private readonly cluster: LabCluster) {}
 
   async prepare(): Promise<void> {
+    await this.installClockAndMail();
+    // Each move of the clock would start these.
+    await this.type('systemctl mask proxroll-announce.timer proxroll-updates.service');
+  }
+
+  async installClockAndMail(): Promise<void> {
     for (const { host } of this.cluster.nodes) {
       await run(['cc', '-shared', '-fPIC', '-o', join(host.root, library), fileURLToPath(new URL('clock-offset.c', import.meta.url))]);
       await writeFile(join(host.root, 'etc/ld.so.preload'), `${library}\n`);
     }
     await writeFile(this.#toPath('/usr/sbin/sendmail'), `#!/bin/sh\ncat >>${mailFile}\n`, { mode: 0o755 });
     await writeFile(this.#toPath(mailFile), '');
-    // Each move of the clock would start these.
-    await this.type('systemctl mask proxroll-announce.timer proxroll-updates.service');
   }
 
   async type(script: string): Promise<string> {

@@ -30,28 +30,13 @@ const secrets = { phone: 'tk_LabFileSecret-4711', own: 'A.LabCredential-0815', h
 /** Starts the receivers, which listen until the lab ends. */
 export async function startNotificationReceivers(): Promise<NotificationReceivers> {
   const arrived: ReceivedNotification[] = [];
-  const listen = async (receiver: string, service: SimHttpService, kept: () => readonly { readonly title: string }[]): Promise<number> => {
-    const server = createServer((request, response) => {
-      let body = '';
-      request.on('data', (chunk: Buffer) => (body += chunk.toString()));
-      request.on('end', () => {
-        const before = kept().length;
-        const headers = Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
-        const url = `http://${switchAddress}${request.url ?? '/'}`;
-        const method = request.method === 'POST' ? 'POST' : 'GET';
-        const answer = service({ method, url, headers, body, deadlineMs: 10_000, effect: 'changes' }, Date.now());
-        for (const { title } of kept().slice(before)) arrived.push({ receiver, title, atMs: Date.now() });
-        response.writeHead(answer.status, answer.headers).end(answer.body);
-      });
+  const listen = (receiver: string, service: SimHttpService, kept: () => readonly { readonly title: string }[]): Promise<number> =>
+    serveOnSwitch((request, nowMs) => {
+      const before = kept().length;
+      const answer = service(request, nowMs);
+      for (const { title } of kept().slice(before)) arrived.push({ receiver, title, atMs: nowMs });
+      return answer;
     });
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen(0, switchAddress, resolve);
-    });
-    const address = server.address();
-    if (address === null || typeof address === 'string') throw new Error('a receiver of the lab has no port');
-    return address.port;
-  };
   const ntfy = createSimNtfy(secrets.phone);
   const gotify = createSimGotify(secrets.own);
   const hooked: { readonly title: string }[] = [];
@@ -84,6 +69,28 @@ export async function startNotificationReceivers(): Promise<NotificationReceiver
       await writeFile(join(root, 'etc/systemd/system/proxroll.service.d/secrets.conf'), lines.map((line) => `${line}\n`).join(''));
     },
   };
+}
+
+/** Serves a simulated service on the lab's address until the lab ends, and returns its port. */
+export async function serveOnSwitch(service: SimHttpService): Promise<number> {
+  const server = createServer((request, response) => {
+    let body = '';
+    request.on('data', (chunk: Buffer) => (body += chunk.toString()));
+    request.on('end', () => {
+      const headers = Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, String(value)]));
+      const url = `http://${switchAddress}${request.url ?? '/'}`;
+      const method = request.method === 'POST' ? 'POST' : 'GET';
+      const answer = service({ method, url, headers, body, deadlineMs: 10_000, effect: 'changes' }, Date.now());
+      response.writeHead(answer.status, answer.headers).end(answer.body);
+    });
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen(0, switchAddress, resolve);
+  });
+  const address = server.address();
+  if (address === null || typeof address === 'string') throw new Error('a receiver of the lab has no port');
+  return address.port;
 }
 
 async function writeSecretFile(path: string, text: string): Promise<void> {
