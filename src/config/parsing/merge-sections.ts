@@ -113,6 +113,8 @@ function mergeValues(first: unknown, second: unknown, path: readonly string[], s
   if (!isNode(first) || !isNode(second) || first.anchor !== undefined || second.anchor !== undefined) return undefined;
   if (isBlank(second) || isSameValue(first, second)) return first;
   if (isBlank(first)) return second;
+  // `never` wins over every other entry of a guest, and so also over the one that the setup has written.
+  if (isPatchedGuestEntry(path) && isMap(first) && isScalar(second) && second.value === 'never') return second;
   // An empty value after a filled one is meant to replace it, and merging the two would silently keep the earlier entries.
   if (isExplicitlyEmpty(second) && !isExplicitlyEmpty(first)) return undefined;
   const name = path.join('.');
@@ -124,6 +126,14 @@ function mergeValues(first: unknown, second: unknown, path: readonly string[], s
   if (!isMap(target) || !isMap(addition)) return undefined;
   for (const pair of addition.items) target.items.push(pair);
   return target;
+}
+
+function isPatchedGuestEntry(path: readonly string[]): boolean {
+  return path.length === 3 && path[0] === 'guests' && path[1] === 'patch';
+}
+
+function haveDifferentKeys([first, second]: readonly Node[]): boolean {
+  return isMap(first) && isMap(second) && !second.items.some(({ key }) => first.has(key));
 }
 
 /** A key has no value if all lines below it are commented out. */
@@ -141,7 +151,8 @@ function isSameValue(first: Node, second: Node): boolean {
 
 /**
  * Sections are merged, but two entries with the same name, such as two hooks, are not: the second is more likely a copy that was not
- * renamed. The exception is a list of UniFi devices, which `proxroll devices` prints below the name of an existing controller.
+ * renamed. A guest's second entry is no such copy if it has only further settings. Neither is a list of UniFi devices, which
+ * `proxroll devices` prints below the name of an existing controller.
  */
 function mayMergeMappings(path: readonly string[], values: readonly Node[], dotted: DottedMappings): boolean {
   const [section, , key] = path;
@@ -151,6 +162,7 @@ function mayMergeMappings(path: readonly string[], values: readonly Node[], dott
     values.some((value) => dotted.has(value))
   )
     return true;
+  if (isPatchedGuestEntry(path)) return haveDifferentKeys(values);
   if (section !== 'machines') return false;
   if (path.length === 3) return key === 'devices';
   return path.length === 2 && values.some((value) => isMap(value) && value.items.length === 1 && value.has('devices'));

@@ -25,6 +25,12 @@ const merged: readonly (readonly [existing: string, appended: string, meaning: s
   ['guests:\n  patch:\n    - 110: a', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 110: a, 111: b } }'],
   ['guests: { patch: { 110: { name: a } } }', 'guests.patch.110.unlock: manual', 'guests: { patch: { 110: { name: a, unlock: manual } } }'],
   ['guests.patch.110: { name: a }', 'guests.patch.110.unlock: manual', 'guests: { patch: { 110: { name: a, unlock: manual } } }'],
+  [
+    'guests.patch: { db: { snapshot: keep } }',
+    'guests:\n  patch:\n    db: { reboot: never }',
+    'guests: { patch: { db: { snapshot: keep, reboot: never } } }',
+  ],
+  ['guests.patch: { db: { snapshot: keep } }', 'guests:\n  patch:\n    db: never', 'guests: { patch: { db: never } }'],
   ['guests: { patch: none }', 'guests:\n  patch:\n    111: b', 'guests: { patch: { 111: b } }'],
   ['guests: { patch: all }', 'guests:\n  patch:\n    111: b', 'guests: { patch_all: true, patch: { 111: b } }'],
   ['guests: { patch_tags: [a] }', 'guests.patch_tags: [b]', 'guests: { patch_tags: [a, b] }'],
@@ -56,6 +62,11 @@ const conflicts: readonly (readonly [text: string, problem: string])[] = [
   ['allow_removals: [a]\nallow_removals: []', 'c:2:1: allow_removals is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch_tags: a\nguests.patch_tags: none', 'c:2:1: patch_tags is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch: { 110: a }\nguests.patch: {}', 'c:2:1: patch is defined twice (lines 1 and 2): merge them, or rename one of them'],
+  [
+    'guests.patch:\n  db: { snapshot: keep }\n  db: { snapshot: keep }',
+    'c:3:3: db is defined twice (lines 2 and 3): merge them, or rename one of them',
+  ],
+  ['guests.patch:\n  db: never\n  db: { reboot: never }', 'c:3:3: db is defined twice (lines 2 and 3): remove one of them'],
   ['guests.patch: all\nguests.patch: none', 'c:2:1: patch is defined twice (lines 1 and 2): remove one of them'],
   ['guests.patch: all\nguests.patch: []', 'c:2:1: patch is defined twice (lines 1 and 2): remove one of them'],
   ['windows: [sat 1-2]\nwindows: [sun 1-2]', 'c:2:1: windows is defined twice (lines 1 and 2): remove one of them'],
@@ -75,10 +86,11 @@ test('reports the line of a merged key and of a merged list entry', () => {
   assert.equal(formatConfigKeyWithLocation(loaded.config, ['nodes', 'b', 'patch']), 'nodes.b.patch (c:6)');
 });
 
-test('accepts all examples of the guide in one file', () => {
-  const page = readFileSync(new URL('../../../docs/guide.md', import.meta.url), 'utf8');
-  const examples = [...page.matchAll(/^```yaml\n([^]*?)^```/gm)].map(([, text]) => text);
-  assert.ok(examples.length > 1);
+test('accepts the examples of several how-tos in one file', () => {
+  const examples = ['add-a-guest', 'control-restarts', 'get-messages', 'leave-a-guest-out', 'update-applications']
+    .map((name) => readFileSync(new URL(`../../../docs/how-to/${name}.md`, import.meta.url), 'utf8'))
+    .flatMap((page) => [...page.matchAll(/^```yaml\n([^]*?)^```/gm)].map(([, text]) => text));
+  assert.ok(examples.length > 5);
   assert.ok('config' in parseConfigText(`guests:\n  patch:\n    110: dns1\nexcluded_nodes: [spare]\n${examples.join('')}`, 'c'));
 });
 
