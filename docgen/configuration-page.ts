@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { formatInlineYaml } from '../src/config/format.ts';
 import { listConfigKeys, type ConfigKeyInfo } from '../src/config/schema-keys.ts';
-import { readRepositoryFile } from './existing-files.ts';
+import { readDetailSections } from './existing-files.ts';
 import { renderOldSpellings } from './old-spellings.ts';
 import { configValueNotations } from './value-notations.ts';
 
@@ -36,11 +36,6 @@ const keysByTopic: Readonly<Record<string, readonly string[]>> = {
   'Thresholds and history': ['limits', 'deadlines', 'attempts', 'keep_runs', 'keep_days'],
 };
 
-function readKeyDetails(): ReadonlyMap<string, string> {
-  const [, ...sections] = readRepositoryFile('docgen/key-details.in').split(/^### /m);
-  return new Map(sections.map((text) => [text.slice(0, text.indexOf('\n')), text.slice(text.indexOf('\n')).trim()]));
-}
-
 function linkPages(description: string): string {
   return description.replaceAll(/`docs\/([\w-]+\.md)`/g, '[$1]($1)');
 }
@@ -58,23 +53,16 @@ function renderEntry(name: string, details: string | undefined): string {
 }
 
 export function renderConfigurationPage(): string {
-  const details = readKeyDetails();
+  const details = readDetailSections('docgen/key-details.in');
   const topics = Object.entries(keysByTopic);
   const listed = Object.values(keysByTopic).flat();
   for (const name of [...details.keys(), ...listConfigKeys().map(({ path }) => path[0] ?? '')])
     assert.ok(listed.includes(name), `add ${name} to a topic in docgen/configuration-page.ts`);
   return `# Configuration
 
-proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. Start from \`proxroll config suggest\` or a [recommended configuration](recommended.md);
-[household.yaml](../etc/household.yaml) shows the further sections.
+proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. \`proxroll setup\` writes the usual ones, and [household.yaml](../etc/household.yaml) shows the further sections.
 
-\`proxroll config check\` reports errors with line numbers, and tests the connection to your notification receivers; \`proxroll config show\` prints the settings that you changed. If the file has an error, no command starts (exit code 2).
-
-Nothing needs a restart after an edit. A schedule applies once you save the file, and the other settings when a run starts or resumes.
-
-| topic | keys |
-| --- | --- |
-${topics.map(([title, names]) => `| ${title} | ${names.map((name) => `[\`${name}\`](#${name})`).join(', ')} |`).join('\n')}
+\`proxroll config check\` reports errors with line numbers. If the file has one, no command starts. A schedule applies once you save the file, and the other settings when a run starts or resumes.
 
 ${topics.flatMap(([title, names]) => [`## ${title}`, ...names.map((name) => renderEntry(name, details.get(name)))]).join('\n\n')}
 
@@ -87,7 +75,7 @@ ${topics.flatMap(([title, names]) => [`## ${title}`, ...names.map((name) => rend
 | \`{ env: NAME }\` | a variable that you set for \`proxroll\`, \`proxroll-announce\`, \`proxroll-inventory\` and \`proxroll-updates\` with \`systemctl edit\` |
 | \`{ command: [sops, -d, FILE] }\` | what a program prints within 30 seconds |
 
-[SECURITY.md](../SECURITY.md#secrets) says where secrets are masked, and where they are not.
+Logs, reports and messages show \`[secret]\` in its place, and a hash for the arguments of your commands and the query of a check. \`proxroll config show\` and the process list show those arguments in full, so read keys from files. [SECURITY.md](../SECURITY.md#secrets) has the details.
 
 ## How values may be written
 
@@ -97,7 +85,7 @@ ${configValueNotations.map(({ what, plain, also }) => `| ${what} | \`${plain}\` 
 
 Names that you choose may contain letters of any language, digits, spaces and \`( ) & + . , _ ' -\`. An ambiguous value is rejected with a suggestion: \`1.000\` could be one or a thousand.
 
-Lines that proxroll prints can be appended to the file as they are. A section such as \`guests\` may appear several times and is merged, and so are lists of names such as \`allow_removals\`.
+Lines that proxroll prints can be appended to the file as they are. A section such as \`guests\` may appear several times and is merged, and so are lists of names such as \`allow_removals\`, and further settings of a guest.
 \`guests.policy.all: shutdown\` is short for the nested form. Two different values for the same key are an error.
 
 ${renderOldSpellings()}`;

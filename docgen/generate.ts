@@ -9,13 +9,13 @@ import { listConfigKeys, type ConfigKeyInfo } from '../src/config/schema-keys.ts
 import { formatInlineYaml } from '../src/config/format.ts';
 import { wrapText } from '../src/report/terminal/text-layout.ts';
 import { renderBashCompletion, renderZshCompletion } from './shell-completion.ts';
-import { renderGuide } from './guide.ts';
+import { renderCommandsPage } from './commands-page.ts';
 import { renderMetricsPage } from './metrics.ts';
 import { configSchemaComment } from './config-schema.ts';
 import { renderJsonReference } from './json-reference.ts';
 import { renderConfigManPage, renderProgramManPage } from './man-pages.ts';
 import { renderConfigurationPage } from './configuration-page.ts';
-import { renderDemoSvg, renderFirstRunSvg } from './terminal-pictures.ts';
+import { renderDemoSvg } from './terminal-pictures.ts';
 import { renderProblemsMarkdown } from './problems.ts';
 import { quantityExamples } from './value-notations.ts';
 
@@ -23,13 +23,12 @@ const repositoryRoot = new URL('..', import.meta.url);
 
 /** Maps the path of each generated file to the function that renders it. */
 export const docGenerators: Readonly<Record<string, () => string | Promise<string>>> = {
+  'docs/commands.md': renderCommandsPage,
   'docs/configuration.md': renderConfigurationPage,
-  'docs/guide.md': renderGuide,
   'docs/metrics.md': renderMetricsPage,
   'docs/json.md': renderJsonReference,
   'docs/problems.md': renderProblemsMarkdown,
   'docs/img/demo.svg': renderDemoSvg,
-  'docs/img/first-run.svg': renderFirstRunSvg,
   'etc/config.yaml': renderExampleConfig,
   'debian/proxroll.8': renderProgramManPage,
   'debian/proxroll-config.5': renderConfigManPage,

@@ -44,7 +44,7 @@ With \`--json\`, a command prints one JSON document on stdout. Progress and mess
 | \`cancelled\`, \`refused\` | somebody cancelled it, or its plan was not allowed to start | 0, or 6 after a failure |
 | \`postponed\` | the timer has ended it at an obstacle, and tries again | 0, or 6 after a failure |
 
-\`status\` also exits with 6 for [open damage](troubleshooting.md#open-problems) from an earlier run, and for a schedule that has been failing to patch.
+\`status\` also exits with 6 for [open damage](problems.md#open-problems) from an earlier run, and for a schedule that has been failing to patch.
 
 | a machine is | if |
 | --- | --- |
@@ -57,6 +57,27 @@ With \`--json\`, a command prints one JSON document on stdout. Progress and mess
 | \`waiting\`, \`working\`, \`paused\`, \`drained\`, \`interrupted\` | the run has not ended |
 
 The \`kind\` of an open problem is \`damage\`, \`worse\`, \`failure\`, \`doubt\`, \`unpatched\`, \`possibly-worse\`, \`repository\` or \`copy\`. After a failed upgrade, a report counts the packages whose new files are in place, and after a guest's rollback it counts none.
+
+## A script that starts a run
+
+Without a terminal, \`run\` needs \`--yes\`, whereas \`drain\` starts without asking. Only the outcome \`finished\` means success, and it allows skipped machines. When proxroll's node reboots, \`run\` exits with 0 and the outcome \`running\`, so poll from another machine:
+
+\`\`\`sh
+remote() { ssh -o ServerAliveInterval=15 -o ConnectTimeout=15 root@pve1 proxroll "$@"; }
+outcome() { jq -r .outcome result.json; }
+
+remote run --yes --json > result.json
+for attempt in $(seq 120); do
+  [ "$(outcome)" = running ] || break
+  sleep 30
+  remote status --follow --json > next.json
+  [ -s next.json ] && mv next.json result.json
+done
+jq -r '.outcome, "changed: \\(.changed)", (.machines[]? | "\\(.name): \\(.outcome)")' result.json
+[ "$(outcome)" = finished ]
+\`\`\`
+
+With \`--if-needed\`, \`drain\` and \`undrain\` succeed if there is nothing to do.
 
 ## Schemas
 

@@ -95,11 +95,7 @@ proxroll\\-config \\- configuration of proxroll
 This YAML file is read at the start of every run. Another file can be given with
 .BR "proxroll \\-c" .
 The file and every key in it are optional. With an unknown key or a wrong value no command starts (exit status 2).
-In
-.IR /usr/share/doc/proxroll/docs ,
-.I recommended.md
-has complete configurations, and
-.I configuration.md
+.I /usr/share/doc/proxroll/docs/configuration.md
 has further details of the keys.
 .PP
 .B proxroll config check

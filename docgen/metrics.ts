@@ -124,13 +124,13 @@ ${rows.join('\n')}
 | \`ProxrollRunLong\` | a run has taken more than a day |
 | \`ProxrollLoanOutstanding\` | temporary changes, such as HA maintenance, are still in place without a run or drain |
 | \`ProxrollDrainLong\` | a node has been drained for over 3 days |
-| \`ProxrollNodeGotWorse\` | a node [got worse](troubleshooting.md#a-node-has-got-worse) on its new kernel |
+| \`ProxrollNodeGotWorse\` | a node [got worse](problems.md#node-health) on its new kernel |
 | \`ProxrollRebootPending\` | a node's reboot has been due for 7 days |
 | \`ProxrollRebootUnplanned\` | a machine has needed a restart for a day, and no coming run will do it |
 | \`ProxrollSecurityPending\`, \`ProxrollMachineSecurityPending\` | security updates have been waiting for 7 days, on a node or on another machine |
 | \`ProxrollFixOverdue\` | a security fix is [overdue](notifications.md#when-a-security-fix-is-missing). It stays silent if one of the two alerts above, \`ProxrollUpdatesUnknown\` or \`ProxrollOutOfSupport\` covers the machine |
 | \`ProxrollFixHeldBack\` | a package hold, a rejection, a pin or a setting has kept a security fix out of use for 30 days |
-| \`ProxrollUpdateCommandPending\` | an [\`update\` command](applications.md#write-your-own-command) declined, failed or was not run 8 days ago, and has not succeeded since |
+| \`ProxrollUpdateCommandPending\` | an [\`update\` command](guest-updates.md#update) declined, failed or was not run 8 days ago, and has not succeeded since |
 | \`ProxrollOutOfSupport\` | a machine's release gets no more security updates |
 | \`ProxrollCertificateExpires\` | a [certificate](extras.md#certificates) expires within 14 days |
 | \`ProxrollUpdatesUnknown\`, \`ProxrollFiguresOld\` | a machine's updates have been unknown or stale for a day, or the nodes were last checked 8 days ago |

@@ -38,19 +38,26 @@ export function renderProblemsMarkdown(): string {
     );
   return `# Problems and fixes
 
-Each finding of \`proxroll check\` and each pause of a run ends with a code in square brackets. \`proxroll explain CODE\` prints the same
-explanations.
+Each finding of \`proxroll check\` and each pause of a run ends with a code in square brackets, which \`proxroll explain CODE\` explains too.
 
-A \`blocker\` prevents a run, and pauses one that is in progress before its next node. So does \`unknown\`: something could not be checked. A \`warning\` or \`info\`
-stops nothing.
+A \`blocker\` prevents a run, and pauses one that is in progress before its next node. So does \`unknown\`: something could not be checked. The entries describe a run that you start, whereas the timer [skips what is blocked](#skipped-work).
 
-The entries describe a run that you start. Unless something is damaged, the timer [skips what is blocked](schedule.md#when-one-node-is-in-the-way), or
-[ends its run and tries again](schedule.md#when-a-run-meets-an-obstacle).
+## Open problems
 
-A paused run is at a safe point: no upgrade or migration is interrupted, and quorum is kept. Take your time, fix what is named, then
-\`proxroll resume\`. \`proxroll status\`, \`proxroll check\` and \`proxroll changes\` change nothing and are always safe.
+\`proxroll status --verbose\` names the kind of each problem.
 
-There is no \`--force\`. A finding that is printed with an id can be [accepted for one run](running.md#accept-a-finding) with \`--accept ID\`.
+| shown as | meaning | ends when |
+| --- | --- | --- |
+| needs repair | a run left the machine broken or unverified, a service failed soon afterwards, or a guest obeyed its shutdown too late and is off | everything works as before that run, or you run \`proxroll updates NAME --accept\` |
+| got worse, may have got worse | a node has [trouble on its new kernel](#node-health) | it is repaired or rolled back, or all nodes run that kernel |
+| update failed | the update failed or was rolled back | an update succeeds with all security fixes, or nothing is pending |
+| may be broken | [something has got worse](guest-updates.md#verification) since an update | everything works as before, or you run \`proxroll dismiss NAME\` |
+| not patched | a fault, such as a full disk or an internet outage, made a run skip it | a run does that work, or nothing is pending |
+| security fix overdue | a fix has outlasted the run that should have brought it, or has no run to wait for | the fix is in use, or you hold or exclude the machine |
+| broken repository | one of its repositories cannot be used | its package lists refresh without an error |
+| copy not deleted | a snapshot or backup of proxroll's is left over | it is gone |
+
+If you no longer want a broken service, disable it and run \`systemctl reset-failed\`.
 
 ## Common problems
 
@@ -60,7 +67,7 @@ ${sections(commonCodes).join('\n')}
 ${others(pveCheckExplanations).join('\n')}
 ## Checks for the upgrade to Proxmox VE 9
 
-Only \`proxroll check --release\` reports these, for the nodes or for [a guest](guest-updates.md#upgrade-a-guest-to-debian-13).
+Only \`proxroll check --release\` reports these, for the nodes or for [a guest](commands.md#a-guest-from-debian-12-to-13).
 
 ${others(releaseCheckExplanations).join('\n')}
 ## Other pauses

@@ -1,9 +1,7 @@
 /** Renders terminal output as SVG pictures that are readable on both light and dark pages. */
 import { runDemo } from '../sim/rehearsal/demo.ts';
-import { homeLabWorld } from '../sim/world/presets.ts';
 import { LiveRunView } from '../src/cli/output/live-view.ts';
 import { keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
-import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 
 /** Maps each SGR colour code of the live view to a class name and its colours on light and dark pages. */
 const colours: Readonly<Record<number, readonly [name: string, light: string, dark: string]>> = {
@@ -69,32 +67,6 @@ export async function renderDemoSvg(): Promise<string> {
   const lines = shown.replace(/^\u001b\[\d+A\r\u001b\[J/, '');
   const title = 'The live view of proxroll in the middle of a run on a simulated cluster';
   return keepFileIfOnlyNumbersDiffer('docs/img/demo.svg', renderTerminalSvg(`$ proxroll demo\n${lines}`, title));
-}
-
-/** Renders the first run on a home cluster without a configuration, in which the user answers two prompts. */
-export async function renderFirstRunSvg(): Promise<string> {
-  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '# nothing yet\n' });
-  let output = '$ proxroll run\n';
-  const screen = {
-    write: (text: string) => void (output += text),
-    isTerminal: true,
-    hasAlternateScreen: true,
-    colour: true,
-    columns: () => 100,
-    rows: () => 40,
-    onResize: () => () => undefined,
-  };
-  const ask = (question: string) => {
-    screen.write(`${question}y\n`);
-    return Promise.resolve('y');
-  };
-  await service.calls(['run'], { out: screen, err: screen, prompt: ask, onInterrupt: () => () => undefined });
-  // The live view is removed, because it uses the terminal's alternate screen and is gone when the run ends.
-  const mainScreen = output.replaceAll(/\u001b\[\?1049h[^]*?\u001b\[\?1049l/g, '');
-  return renderTerminalSvg(
-    mainScreen,
-    'The first run on three nodes with guests on local disks: proxroll offers to shut them down, shows the plan and asks',
-  );
 }
 
 /**

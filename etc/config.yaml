@@ -43,19 +43,13 @@
 
 # How guests are moved and patched. A selector is a VMID, the name of a guest, `tag:NAME`, `pool:NAME`,
 # `type:ct`, `type:vm` or `all`. For each setting, the first of these that has it wins, and two tags that
-# disagree are an error. Tags match in any letter case. HA guests are moved by the HA manager according to its
-# rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.
+# disagree are an error. Tags match in any letter case.
 #guests:
 
 #   What happens to a running guest when its node must be emptied, by selector:
-#   `{all: shutdown, tag:db: migrate, 140: block}`. `migrate`, which applies without an entry: move it (a VM
-#   live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`:
-#   the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it
-#   down for the reboot, and start it again on the same node. `migrate-or-shutdown`: like `migrate`, but like
-#   `shutdown` if its configuration or the hardware ties it to its node. `leave`: do nothing; it goes down with
-#   its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either is refused if
-#   you start it, and the timer leaves that work out. A guest that cannot be moved as configured blocks its node
-#   in the same way. See `docs/guests.md` for how to choose.
+#   `{all: shutdown, tag:db: migrate, 140: block}`. The policies are `migrate` (the default),
+#   `migrate-or-shutdown`, `migrate-with-disks`, `restart`, `shutdown`, `leave` and `block`. See
+#   `docs/guests.md` for how to choose.
 #   (mapping to one of migrate, migrate-with-disks, restart, migrate-or-shutdown, shutdown, leave, block)
 #  policy: {}
 

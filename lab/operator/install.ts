@@ -66,10 +66,10 @@ async function createSshUser(cluster: LabCluster, user: string): Promise<void> {
 /** Returns the commands that create the user `proxroll` on pve2. */
 function readSshUserRecipe(): readonly string[] {
   const task = 'Log in as a user other than root';
-  const recipe = readTasks()
+  const recipe = readTasks('docs/installation.md')
     .get(task)
     ?.find((block) => block.kind === 'commands');
-  if (recipe === undefined) throw new Error(`docs/tasks.md has no commands under "${task}"`);
+  if (recipe === undefined) throw new Error(`docs/installation.md has no commands under "${task}"`);
   return recipe.lines;
 }
 

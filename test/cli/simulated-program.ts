@@ -170,7 +170,7 @@ export class SimulatedProgram {
   async runs(argv?: readonly string[]): Promise<ExitCode> {
     const agent = this.#start(argv);
     try {
-      return await this.#driven(agent.done);
+      return await this.drive(agent.done);
     } finally {
       agent.retire();
     }
@@ -184,7 +184,7 @@ export class SimulatedProgram {
   /** Starts the service, and returns whether the condition was met before it ended. It then goes on working in the background. */
   runsUntil(argv: readonly string[], condition: Promise<void>): Promise<boolean> {
     this.#carried = this.#start(argv);
-    return this.#driven(Promise.race([condition.then(() => true), this.#carried.done.then(() => false)]));
+    return this.drive(Promise.race([condition.then(() => true), this.#carried.done.then(() => false)]));
   }
 
   /** Kills the service that works in the background. Nothing starts it again. */
@@ -195,7 +195,7 @@ export class SimulatedProgram {
 
   /** Waits for the service that a command has started. */
   async ends(): Promise<ExitCode | undefined> {
-    return this.#carried === undefined ? undefined : this.#driven(this.#carried.done);
+    return this.#carried === undefined ? undefined : this.drive(this.#carried.done);
   }
 
   #start(argv: readonly string[] = ['run', '--service']): SimAgent<ExitCode> {
@@ -236,7 +236,7 @@ export class SimulatedProgram {
     const shell = createSimShell(world, { ownNode: this.#setting.ownNode, hooks, getSshPort: (node) => this.#getSshPort(node) });
     const ports: Ports = { shell, http: this.http, net: createSimNet(world), store: this.disk.open(), clock, random: world.random };
     const to = { out: (text: string) => (out += text), err: (text: string) => (err += text), caller: this.caller };
-    const exit = await this.#driven(this.#program(argv, ports, to, person, page));
+    const exit = await this.drive(this.#program(argv, ports, to, person, page));
     return { exit, out, err };
   }
 
@@ -279,7 +279,7 @@ export class SimulatedProgram {
   }
 
   /** Loading a module takes real time while no simulated time passes. So does a rehearsal, which has its own clock and may take minutes. */
-  async #driven<T>(work: Promise<T>): Promise<T> {
+  async drive<T>(work: Promise<T>): Promise<T> {
     let stuck = { since: Date.now(), at: -1 };
     for (;;) {
       try {

@@ -1,11 +1,12 @@
 /** Tests that every configuration example in the docs and in messages is valid when pasted. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { configValueNotations } from '../../docgen/value-notations.ts';
 import { configValueExamples } from '../../src/config/parsing/schema-problems.ts';
 import { formatConfigProblem, parseConfigText } from '../../src/config/load.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { manualPages } from '../docs/manual/pages.ts';
 import { omitConfigSource } from './without-source.ts';
 
 function meaning(text: string): unknown {
@@ -67,13 +68,7 @@ test('accepts the complete example that the package installs', () => {
 });
 
 test('accepts every configuration in the docs', () => {
-  const pages = [
-    'README.md',
-    ...readdirSync(new URL('../../docs/', import.meta.url))
-      .filter((name) => name.endsWith('.md'))
-      .map((name) => `docs/${name}`),
-  ];
-  const found = pages.flatMap(examples);
+  const found = manualPages.flatMap(examples);
   assert.ok(found.length >= 45, `${found.length} were found`);
   found.forEach(meaning);
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { buildCliCommandTree, listCliCommands, type CliCommandInfo } from '../../docgen/command-tree.ts';
 import { supersededCommands, translateOldCommand } from '../../src/config/old-spellings/names.ts';
+import { manualPages } from './manual/pages.ts';
 
 const commands = listCliCommands(buildCliCommandTree([...supersededCommands.keys()]));
 const program = commands[0] ?? assert.fail();
@@ -33,12 +34,7 @@ function problemOf(line: string): string | undefined {
 }
 
 test('every proxroll command in the docs and the example exists', () => {
-  const pages = [
-    'README.md',
-    'SECURITY.md',
-    'etc/household.yaml',
-    ...readdirSync(new URL('../../docs/', import.meta.url)).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
-  ];
+  const pages = [...manualPages, 'SECURITY.md', 'etc/household.yaml'];
   const lines = pages.flatMap((page) => {
     const text = readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
     return [...text.matchAll(/`(proxroll [^`]+)`|^(?: {4}|\$ )(proxroll .*)$|"(proxroll [^"]+)"/gm)].map(

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { manualPages } from './manual/pages.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const pages = [
-  'README.md',
   'ARCHITECTURE.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
@@ -20,7 +20,7 @@ const pages = [
   'test/README.md',
   'test/whole-runs/guest-table.md',
   'test/sim/simulated-commands.md',
-  ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : [])),
+  ...manualPages,
 ];
 
 /** This follows the rules that GitHub uses for heading anchors. */

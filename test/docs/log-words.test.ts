@@ -9,8 +9,8 @@ test('every log term that the docs explain occurs in a run', () => {
     .join('');
   // Golden logs show step ids. The wording that the service logs for steps is pinned by that test.
   const stepLines = readFileSync(new URL('../logging/step-lines.test.ts', import.meta.url), 'utf8');
-  const page = readFileSync(new URL('../../docs/running.md', import.meta.url), 'utf8');
-  const [, words = ''] = /^## The log\n([^]*?)^## /m.exec(page) ?? [];
+  const page = readFileSync(new URL('../../docs/commands.md', import.meta.url), 'utf8');
+  const [, words = ''] = /^#### The log\n([^]*?)^### /m.exec(page) ?? [];
   const explained = [...words.matchAll(/\*([^*]+)\*/g)].map(([, word = '']) => word.replace(/ \.\.\..*$/, ''));
   assert.ok(explained.length >= 6, words);
   assert.deepEqual(

@@ -6,10 +6,11 @@ import { fileURLToPath } from 'node:url';
 import { readRepositoryFile } from '../../docgen/existing-files.ts';
 import { renderManual } from '../../docgen/manual/manual.ts';
 
-/** Releases 0.1.0 to 0.6.0 name these pages in their messages, man pages and example configurations, all without an anchor. */
+/** Releases have shipped these pages, or name them in their messages, man pages and example configurations, all without an anchor. */
 const releasedPages: readonly string[] = `
-  alertmanager certificates checks configuration dependencies exporters first-run guest-updates guests guide hooks machines messages
-  metrics monitoring network-devices notifications packages patching-guests patching-machines problems rehearse rehearsing schedule`
+  alertmanager applications certificates checks configuration dashboards dependencies exporters extras first-run guest-updates guests guide
+  hooks installation json limits machines messages metrics monitoring network-devices nodes notifications packages patching-guests
+  patching-machines problems recommended rehearse rehearsing running schedule tasks troubleshooting`
   .trim()
   .split(/\s+/);
 
@@ -70,11 +71,10 @@ test('the old name of a page leads to an existing page', () => {
 
 test("today's program and manual refer to real pages, not to old names", () => {
   const named = ['README.md', 'SECURITY.md', ...listFiles('src', /\.ts$/), ...listFiles('etc', /\.yaml$/)].flatMap(
-    (file) => readRepositoryFile(file).match(/\bdocs\/[\w-]+\.md/g) ?? [],
+    (file) => readRepositoryFile(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [],
   );
-  const linked = pages.flatMap((page) => readRepositoryFile(page).match(/(?<=\]\()[\w-]+\.md/g) ?? []).map((name) => `docs/${name}`);
   assert.deepEqual(
-    [...named, ...linked].filter((page) => !pages.includes(page)),
+    named.filter((page) => !pages.includes(page)),
     [],
   );
 });

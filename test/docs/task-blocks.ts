@@ -7,7 +7,7 @@ export type Block =
   | { readonly kind: 'commands'; readonly lines: readonly string[] };
 
 /** Maps the title of each task to its configurations and its groups of commands, in the order of the page. */
-export function readTasks(page: string = 'docs/tasks.md'): ReadonlyMap<string, readonly Block[]> {
+export function readTasks(page: string = 'test/docs/released-tasks.md'): ReadonlyMap<string, readonly Block[]> {
   const [, ...sections] = readRepositoryFile(page).split(/^## /m);
   return new Map(sections.map((section) => [section.slice(0, section.indexOf('\n')), listBlocks(section)]));
 }

@@ -1,4 +1,4 @@
-/** Follows a task of `docs/tasks.md` on a reference site, block by block, as its reader would. */
+/** Follows a task of `released-tasks.md` on a reference site, block by block, as its reader would. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * Does each task of `docs/tasks.md` on a reference site, with the commands and configurations of that page: once as it is written, and
+ * Does each task of `released-tasks.md` on a reference site, with the commands and configurations of that page: once as it is written, and
  * once with the failure that it promises to handle.
  */
 import assert from 'node:assert/strict';
@@ -730,7 +730,7 @@ async function followHomeAssistantExample(updateCommand: UpdateCommandSpec, exit
     guests: { 105: { config: { agent: '1', usb0: 'host=10c4:ea60' } } },
     systems: { 105: { system: 'haos', services: ['home-assistant.service'], updateCommand } },
   });
-  const reader = new TaskReader(site, readTasks('docs/applications.md').get('Home Assistant') ?? [], new Set());
+  const reader = new TaskReader(site, tasks.get('Home Assistant') ?? [], new Set());
   await reader.follow(1);
   const [plan = '', result = ''] = await reader.follow(2, [0, exit]);
   assert.match(plan, /(?<!no )automatic rollback/);
@@ -749,4 +749,4 @@ test('the Home Assistant example rolls a broken update back', async () => {
   assert.ok(isRunningService(world, 105, 'home-assistant.service'), result);
 });
 
-test('every task of the page has a test', () => assert.deepEqual([...tasks.keys()], testedTitles));
+test('every task of the page has a test', () => assert.deepEqual([...tasks.keys()], [...testedTitles, 'Home Assistant']));

@@ -101,12 +101,12 @@ test('a corrected manual discards no checkpoint, but its own tests run again', (
   const { start, write } = createCheckout(t);
   const page = (sentence: string, setting: string): string => `## At home\n\n${sentence}\n\n\`\`\`yaml\n${setting}\n\`\`\`\n`;
   write('test/links.test.ts', `${testFile('links')} // It reads docs/guide.md.`);
-  write('docs/recommended.md', page('A tyop.', 'reboot: never'));
+  write('docs/installation.md', page('A tyop.', 'reboot: never'));
   assert.ok(start().result.passed);
   for (const path of ['README.md', 'docs/guide.md']) write(path, 'corrected');
-  write('docs/recommended.md', page('A typo.', 'reboot: never'));
+  write('docs/installation.md', page('A typo.', 'reboot: never'));
   assert.deepEqual(start().result, { passed: true, ran: ['links', ...alwaysRun] });
-  write('docs/recommended.md', page('A typo.', 'reboot: always'));
+  write('docs/installation.md', page('A typo.', 'reboot: always'));
   assert.ok(start().result.ran.includes('year office'));
 });
 

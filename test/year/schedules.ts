@@ -31,7 +31,8 @@ interface WrittenStarts {
 }
 
 export function readSiteSchedules(config: string): readonly SiteSchedule[] {
-  const { schedules, schedule = schedules === undefined ? 'sun 04:00' : [] } = (parse(config, { uniqueKeys: false }) ?? {}) as WrittenStarts;
+  const { schedules, schedule = schedules === undefined ? 'sun 04:00' : [] } = (parse(config, { uniqueKeys: false }) ??
+    {}) as WrittenStarts;
   return Object.entries<WrittenStarts>({ default: { schedule }, ...schedules }).flatMap(([name, entry]) =>
     [entry.schedule ?? []].flat().map((text) => {
       const isDueOn = dayFilters[text.slice(0, -6)];

@@ -1,7 +1,7 @@
 /** The sites of the year: reference sites with the configurations that the manual recommends, with the suggested one, or with none. */
 import assert from 'node:assert/strict';
 import { GiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
-import { readTasks } from '../docs/task-blocks.ts';
+import { readRepositoryFile } from '../../docgen/existing-files.ts';
 import { readSite, type SiteName } from '../sites/sites.ts';
 import { keptBackups, type BackupJob } from './backup-job.ts';
 import { isSunday, timeZone } from './local-time.ts';
@@ -32,7 +32,7 @@ export function readYearSite(name: YearSiteName): YearSite {
   }
   if (name === 'single-node' || name === 'home-cluster') {
     const storage = name === 'single-node' ? 'usb-backup' : 'nas-backup';
-    const config = readRecommendedConfig('For a home').replaceAll('usb-backup', storage);
+    const config = readSiteConfig('home').replaceAll('usb-backup', storage);
     const isDueOn = (day: number): boolean => isSunday(day + 4) || (name === 'home-cluster' && day >= 180);
     const backupJob = { storage, times: ['03:01', '02:58', '03:02'], isDueOn, excludedVmids: [101] };
     return { name, kind: 'home', world: buildWorld(name, storage), config, backupJob };
@@ -40,7 +40,7 @@ export function readYearSite(name: YearSiteName): YearSite {
   const world = buildWorld('office', 'backup', { 113: { pool: 'databases' }, 121: { pool: 'linux' } });
   const backupJob = { storage: 'backup', times: ['03:01', '02:59', '03:02'], isDueOn: () => true };
   return name === 'office'
-    ? { name, kind: 'firm', world, config: readRecommendedConfig('For a firm'), backupJob }
+    ? { name, kind: 'firm', world, config: readSiteConfig('firm'), backupJob }
     : { name, kind: 'unconfigured', world, config: '', backupJob };
 }
 
@@ -48,10 +48,8 @@ export function isGuestPatched({ kind }: YearSite, { inside, tags = [], status }
   return kind !== 'unconfigured' && inside !== undefined && !tags.includes('frozen') && status !== 'stopped';
 }
 
-function readRecommendedConfig(heading: string): string {
-  const [block] = readTasks('docs/recommended.md').get(heading) ?? [];
-  assert.ok(block?.kind === 'config', `docs/recommended.md has no configuration under "${heading}"`);
-  return `${block.text}${ownerSettings}`;
+function readSiteConfig(name: 'home' | 'firm'): string {
+  return `${readRepositoryFile(`test/year/configs/${name}.yaml`)}${ownerSettings}`;
 }
 
 /** The site's pending kernel is of another series, for which the timer waits. The kernels of the year take its place. */

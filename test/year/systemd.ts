@@ -176,7 +176,7 @@ export class SimSystemd {
       void this.#runService('person');
       return '';
     }
-    if (line.startsWith('busctl') && line.includes('proxroll')) return `t ${this.#findNextStartMs() * 1000}\n`;
+    if (line.startsWith('busctl') && line.includes('proxroll')) return `t ${this.findNextStartMs() * 1000}\n`;
     const timerState = this.#isTimerStopped ? 'inactive' : 'active';
     if (line === 'systemctl is-active proxroll.timer') return `${timerState}\n`;
     if (line.startsWith('systemctl show proxroll.timer')) return `ActiveState=${timerState}\n`;
@@ -186,7 +186,7 @@ export class SimSystemd {
     return `ActiveState=${isActive ? 'active' : 'inactive'}\nExecMainStatus=${exit}\nInvocationID=${startedAtMs}\n`;
   }
 
-  #findNextStartMs(): number {
+  findNextStartMs(): number {
     const nowMs = this.#program.clock.now();
     const days = listDays(getDayNumber(nowMs), getDayNumber(nowMs) + 35);
     const starts = this.#schedules.flatMap(({ time, isDueOn }) => days.filter(isDueOn).map((day) => toInstantMs(day, time)));

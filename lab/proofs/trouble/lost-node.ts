@@ -1,6 +1,6 @@
 /**
  * In the `lost-node` proof, pve1 runs proxroll and loses power while pve2 is being upgraded. The operator moves proxroll to pve3 with the
- * steps of `docs/troubleshooting.md`. When pve1 boots again, its run is cancelled, and pve3 patches the cluster.
+ * steps of `docs/installation.md`. When pve1 boots again, its run is cancelled, and pve3 patches the cluster.
  */
 import { MiB, type GuestSpec } from '../../../sim/world/spec.ts';
 import { cutNodePower, holdBackEndOfUpgrade, restoreNodePower } from '../../cluster/faults.ts';

@@ -37,7 +37,7 @@ export function suggestCommentedRecipes(candidates: readonly GuestProfile[], sit
     !Object.keys(site.config.guests.patch).some((key) => isSameTag(key, tag));
   const lines = [...own, ...(hasScripts ? [addNote(formatEntry(tag, communityScriptsRecipe.settings), communityScriptsRecipe.note)] : [])];
   if (lines.length === 0) return [];
-  return ['# To update these applications too, uncomment their lines; see docs/applications.md.', ...lines.map((line) => `# ${line}`)];
+  return ['# To update these applications too, uncomment their lines; see docs/guest-updates.md.', ...lines.map((line) => `# ${line}`)];
 }
 
 function isFromCommunityScript(guest: GuestFacts): boolean {

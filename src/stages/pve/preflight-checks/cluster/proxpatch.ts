@@ -66,7 +66,7 @@ function describeSettings(node: string, file: QueryResult<ProxpatchConfig>, cont
       subject: node,
       headline: `the ProxPatch configuration on ${node} could not be read, so its settings were not compared`,
       evidence: file.why,
-      advice: 'compare the settings yourself, as described in docs/guide.md, then remove the file',
+      advice: 'compare the settings yourself, as described in docs/installation.md, then remove the file',
     };
   const { path } = file.value;
   const lines = listMissingSettings(file.value, context);

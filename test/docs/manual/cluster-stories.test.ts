@@ -1,0 +1,4 @@
+import { clusterStories } from './cluster-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(clusterStories);

@@ -1,0 +1,4 @@
+import { troubleStories } from './trouble-stories.ts';
+import { testStories } from './test-stories.ts';
+
+testStories(troubleStories);
